@@ -26,7 +26,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
-    <netty.version>4.2.6.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <okhttp.version>5.5.1</okhttp.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>

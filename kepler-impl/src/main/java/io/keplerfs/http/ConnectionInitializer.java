@@ -48,6 +48,8 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
                 // HttpServerCodec would pair each response with the oldest request, and a 100 Continue makes it lose
                 // count.
                 .addLast(new HttpRequestDecoder(new HttpDecoderConfig()
+                        .setStrictLineParsing(true)
+                        .setUseRfc9112TransferEncoding(true)
                         .setMaxInitialLineLength(GatewayLimits.REQUEST_LINE_BYTES)
                         .setMaxHeaderSize(GatewayLimits.HEADER_BYTES)
                         .setMaxChunkSize(GatewayLimits.READ_BYTES)))

@@ -112,6 +112,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             headTimed = true;
             deadline.in(gateway.timeouts().head());
         }
+        if (awaiting && !reading) {
+            readMore(); // a requested read ends even if it has brought no whole message
+        }
     }
 
     /** Notes that bytes arrived from the network, before they are parsed. */
