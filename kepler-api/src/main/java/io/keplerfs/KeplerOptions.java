@@ -119,6 +119,11 @@ public final class KeplerOptions {
         return values.httpPort;
     }
 
+    /** See {@link Builder#httpTls}. Empty if the gateway speaks plain HTTP. */
+    public Optional<TlsFiles> httpTls() {
+        return values.httpTls;
+    }
+
     /** See {@link Builder#gossipPort}. */
     public int gossipPort() {
         return values.gossipPort;
@@ -262,6 +267,7 @@ public final class KeplerOptions {
                 "bindHost=" + bindHost(),
                 "advertiseHost=" + advertiseHost(),
                 "httpPort=" + httpPort(),
+                "httpTls=" + httpTls().map(TlsFiles::toString).orElse("(none)"),
                 "gossipPort=" + gossipPort(),
                 "transferPort=" + transferPort(),
                 "replicationFactor=" + replicationFactor(),
@@ -295,6 +301,7 @@ public final class KeplerOptions {
         private String bindHost = "127.0.0.1";
         private @Nullable String advertiseHost;
         private int httpPort = 3000;
+        private Optional<TlsFiles> httpTls = Optional.empty();
         private int gossipPort = 4000;
         private int transferPort = 5000;
         private int replicationFactor = 3;
@@ -410,6 +417,14 @@ public final class KeplerOptions {
          */
         public Builder httpPort(int value) {
             httpPort = requireRange("httpPort", value, NO_HTTP, 65535);
+            return this;
+        }
+
+        /**
+         * Makes the HTTP gateway speak only TLS, version 1.2 or 1.3. {@link TlsFiles} describes the files. Default plain HTTP.
+         */
+        public Builder httpTls(Path certificate, Path key) {
+            httpTls = Optional.of(new TlsFiles(certificate, key, Optional.empty()));
             return this;
         }
 
@@ -700,6 +715,7 @@ public final class KeplerOptions {
             copy.bindHost = bindHost;
             copy.advertiseHost = advertiseHost;
             copy.httpPort = httpPort;
+            copy.httpTls = httpTls;
             copy.gossipPort = gossipPort;
             copy.transferPort = transferPort;
             copy.replicationFactor = replicationFactor;

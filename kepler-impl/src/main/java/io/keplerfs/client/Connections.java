@@ -1,10 +1,12 @@
 package io.keplerfs.client;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
@@ -42,9 +44,10 @@ final class Connections implements AutoCloseable {
     private volatile boolean closed;
 
     /** @param clock learns the time from each response */
-    Connections(GatewayClock clock) {
+    Connections(GatewayClock clock, Optional<Path> caFile) {
         this.clock = clock;
-        client = new OkHttpClient.Builder()
+        client = caFile.map(GatewayTrust::trusting)
+                .orElseGet(OkHttpClient.Builder::new)
                 .connectionPool(new ConnectionPool(MAX_IDLE, IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .protocols(List.of(Protocol.HTTP_1_1))
                 .retryOnConnectionFailure(false)

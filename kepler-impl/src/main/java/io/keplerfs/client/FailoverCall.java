@@ -134,7 +134,7 @@ final class FailoverCall<T> {
         String where = attempt.connected() ? "lost the connection to " : "could not connect to ";
         moveOnOrThrow(
                 new UnavailableException(
-                        request.what() + ": " + where + attempt.gateway() + ": " + cause.getMessage(), cause),
+                        request.what() + ": " + where + attempt.gateway() + ": " + GatewayTrust.explain(cause), cause),
                 false,
                 (nothingHappened || request.repeatable()) && request.canSendAgain());
     }

@@ -67,7 +67,7 @@ public final class RemoteCluster implements KeplerCluster, ClusterAdmin, Waiting
     }
 
     /**
-     * Creates a client without any I/O.
+     * Creates a client without sending a request.
      *
      * @param gateways http or https addresses in the order to try them
      * @param credentials credentials for all of these gateways
@@ -101,7 +101,7 @@ public final class RemoteCluster implements KeplerCluster, ClusterAdmin, Waiting
         RequestFactory requests = new RequestFactory(credentials, clock, random);
         return new RemoteCluster(
                 requests,
-                new GatewayClient(new Connections(clock), selector, threads, callbackThreads),
+                new GatewayClient(new Connections(clock, credentials.caFile()), selector, threads, callbackThreads),
                 pollPeriod,
                 threads);
     }

@@ -33,6 +33,10 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
     protected void initChannel(SocketChannel channel) {
         if (connections.size() >= gateway.limits().connections() || gateway.draining) {
             gateway.metrics.refusedConnections.increment();
+            if (gateway.options.tls().isPresent()) {
+                channel.close(); // an answer would need a handshake, and so the memory that the limit protects
+                return;
+            }
             channel.pipeline()
                     .addLast(new HttpResponseEncoder())
                     .addLast(new RefusingHandler(
@@ -42,6 +46,7 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
             return;
         }
         connections.add(channel);
+        gateway.options.tls().ifPresent(tls -> channel.pipeline().addLast(new HttpsHandler(tls.get())));
         HttpConnection connection = new HttpConnection(gateway, dispatcher);
         channel.pipeline()
                 .addLast(new ByteMeter(gateway.metrics, connection))

@@ -9,12 +9,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * Options that a node starts its gateway with.
  *
  * @param bindHost host name or address to listen on
  * @param port TCP port, or 0 for any free port
+ * @param tls returns the context for each new connection, or empty for plain HTTP
  * @param label name of this node, for errors and the index page
  * @param version version of the library, for the index page
  * @param threads makes all threads of the gateway
@@ -28,6 +31,7 @@ import java.util.function.LongSupplier;
 public record GatewayOptions(
         String bindHost,
         int port,
+        Optional<Supplier<SSLContext>> tls,
         String label,
         String version,
         ThreadFactory threads,

@@ -70,7 +70,12 @@ public final class HttpGateway implements AutoCloseable {
         try {
             ChannelGroup connections = new DefaultChannelGroup(loops.next());
             gateway = new HttpGateway(context, loops, connections, listen(context, loops, connections));
-            log.info("node {} serves HTTP on {}:{}", options.label(), options.bindHost(), gateway.port());
+            log.info(
+                    "node {} serves {} on {}:{}",
+                    options.label(),
+                    options.tls().isPresent() ? "HTTPS" : "HTTP",
+                    options.bindHost(),
+                    gateway.port());
             return gateway;
         } finally {
             if (gateway == null) {

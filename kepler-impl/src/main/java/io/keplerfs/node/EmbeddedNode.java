@@ -83,7 +83,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             return Optional.empty();
         }
         String host = address.host().contains(":") ? "[" + address.host() + "]" : address.host();
-        return Optional.of(URI.create("http://" + host + ":" + address.httpPort()));
+        String scheme = options.httpTls().isPresent() ? "https://" : "http://";
+        return Optional.of(URI.create(scheme + host + ":" + address.httpPort()));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.TlsFiles;
 import io.keplerfs.disk.DiskOptions;
 import io.keplerfs.disk.DiskStore;
 import io.keplerfs.files.ApplicationCalls;
@@ -24,6 +25,8 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.swim.SwimMembership;
 import io.keplerfs.tcp.TcpTransport;
+import io.keplerfs.tls.CertificateFiles;
+import io.keplerfs.tls.TlsIdentity;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
@@ -39,6 +42,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -267,6 +271,8 @@ final class NodeStartup {
         GatewayOptions gateway = new GatewayOptions(
                 options.bindHost(),
                 options.httpPort(),
+                watch(options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
+                        .map(identity -> () -> identity.get().sharedContext()),
                 options.label(),
                 version(),
                 threads.of("http"),
@@ -280,6 +286,18 @@ final class NodeStartup {
                 .add(HttpGateway.start(
                         gateway, parts.cluster().forGateway(), parts.status(), () -> measures(parts, membership)))
                 .port();
+    }
+
+    /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */
+    private Optional<Supplier<TlsIdentity>> watch(Optional<TlsFiles> files, String settings) throws IOException {
+        if (files.isEmpty()) {
+            return Optional.empty();
+        }
+        CertificateFiles certificates = new CertificateFiles(files.get(), settings);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.of("certificates"));
+        closeStack.add(() -> end(timer));
+        var unused = timer.scheduleWithFixedDelay(certificates::refresh, 1, 1, TimeUnit.SECONDS);
+        return Optional.of(certificates);
     }
 
     private static List<Measure> measures(NodeParts parts, Membership membership) {

@@ -6,6 +6,7 @@ import io.keplerfs.UnavailableException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class GatewayClientTest {
     private final CountDownLatch end = new CountDownLatch(1);
     private final GatewayClient client = new GatewayClient(
-            new Connections(new GatewayClock(() -> 0)),
+            new Connections(new GatewayClock(() -> 0), Optional.empty()),
             new GatewaySelector(List.of(Gateway.of(URI.create("http://a"))), () -> 0),
             Thread::new,
             Thread::new);

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +27,7 @@ final class GatewaysOnLoopback implements AutoCloseable {
     final List<Thread> threads = new CopyOnWriteArrayList<>();
     final List<MockWebServer> servers = new ArrayList<>();
     private final GatewayClock clock = new GatewayClock(nanos::get);
-    final Connections connections = new Connections(clock);
+    final Connections connections = new Connections(clock, Optional.empty());
     final RemoteCluster cluster;
     private final Random random = new Random(42);
 

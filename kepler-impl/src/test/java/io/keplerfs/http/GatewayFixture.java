@@ -57,6 +57,7 @@ final class GatewayFixture implements AutoCloseable {
         return new GatewayOptions(
                 "127.0.0.1",
                 port,
+                Optional.empty(),
                 "node-a",
                 "1.2.3",
                 work -> {

@@ -53,6 +53,7 @@ class LayersTest {
         layers.put("loop", List.of());
         layers.put("wire", List.of());
         layers.put("listen", List.of());
+        layers.put("tls", List.of());
         layers.put("ring", List.of("wire"));
         layers.put("rpc", List.of("wire"));
         List<String> pure = List.of("loop", "wire", "ring", "rpc");
@@ -66,7 +67,7 @@ class LayersTest {
         layers.put("repair", with(pure, "register", "view", "replication"));
         layers.put("files", with(pure, "register", "view", "replication", "repair"));
         layers.put("http", List.of("wire"));
-        layers.put("client", List.of("wire", "listen"));
+        layers.put("client", List.of("wire", "listen", "tls"));
         return layers;
     }
 

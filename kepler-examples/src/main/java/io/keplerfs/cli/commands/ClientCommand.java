@@ -23,6 +23,7 @@ abstract class ClientCommand implements Callable<Integer> {
             names = "--url",
             paramLabel = "URL[,URL...]",
             description = "HTTP addresses of one or more nodes. If one does not answer, the next is tried. "
+                    + "For https, KEPLER_CA_FILE names the PEM file of a private authority. "
                     + "Default: " + DEFAULT_NODE + ".")
     private String url = "";
 
@@ -71,7 +72,8 @@ abstract class ClientCommand implements Callable<Integer> {
         String host = variables.getOrDefault("BIND_HOST", "");
         String port = variables.getOrDefault("HTTP_PORT", "");
         boolean everywhere = host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
-        return "http://" + (everywhere ? "127.0.0.1" : host.contains(":") ? "[" + host + "]" : host) + ":"
+        String scheme = variables.getOrDefault("HTTP_TLS_CERT", "").isEmpty() ? "http://" : "https://";
+        return scheme + (everywhere ? "127.0.0.1" : host.contains(":") ? "[" + host + "]" : host) + ":"
                 + (port.isEmpty() ? "3000" : port);
     }
 

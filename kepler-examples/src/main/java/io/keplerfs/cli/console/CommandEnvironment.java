@@ -1,5 +1,6 @@
 package io.keplerfs.cli.console;
 
+import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -7,7 +8,9 @@ import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +57,18 @@ public record CommandEnvironment(
                 System.out,
                 System.err,
                 isTerminal(System.console()),
-                KeplerCluster::connect,
+                urls -> KeplerCluster.connect(urls, withTrust(Credentials.NONE, System.getenv())),
                 KeplerNode::start);
+    }
+
+    /** Trusts the authority that the user names, else the certificate of the node with the same environment. */
+    private static Credentials withTrust(Credentials credentials, Map<String, String> variables) {
+        return Stream.of("KEPLER_CA_FILE", "HTTP_TLS_CERT")
+                .map(name -> variables.getOrDefault(name, ""))
+                .filter(file -> !file.isEmpty())
+                .findFirst()
+                .map(file -> credentials.trusting(Path.of(file)))
+                .orElse(credentials);
     }
 
     /**

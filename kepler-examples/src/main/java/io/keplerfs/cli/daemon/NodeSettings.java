@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The settings of one node, and where each value came from.
@@ -103,6 +105,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
 
         private NodeSettings finish() {
             checkCombinations();
+            allOrNone("HTTP_TLS_CERT", "HTTP_TLS_KEY").ifPresent(files -> options.httpTls(files.get(0), files.get(1)));
             if (problems.isEmpty()) {
                 try {
                     Duration stopDelay = Duration.ofSeconds(Long.parseLong(valueOf(NodeVariable.STOP_DELAY_S)));
@@ -112,6 +115,20 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
                 }
             }
             throw new BadSettingsException(problems);
+        }
+
+        private Optional<List<Path>> allOrNone(String... names) {
+            List<String> missing =
+                    Stream.of(names).filter(name -> !given.containsKey(name)).toList();
+            if (missing.isEmpty()) {
+                return Optional.of(
+                        Stream.of(names).map(name -> Path.of(valueOf(name))).toList());
+            }
+            if (missing.size() < names.length) {
+                problems.add(String.join(" and ", names) + " work only together. Set " + String.join(" and ", missing)
+                        + " too");
+            }
+            return Optional.empty();
         }
 
         private boolean hasName() {

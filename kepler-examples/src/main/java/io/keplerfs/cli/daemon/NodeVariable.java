@@ -141,6 +141,10 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                                 + "read and "
                                 + "delete files and join the cluster",
                         (value, options) -> options.allowInsecureNetwork(truth(value))),
+                file(
+                        "HTTP_TLS_CERT",
+                        "PEM file with the certificate chain of the gateway, which then speaks only TLS. Read again when it changes"),
+                file("HTTP_TLS_KEY", "PEM file with the private key of that certificate"),
                 new NodeVariable(
                         "EVICT_AFTER_S",
                         "600",
@@ -191,6 +195,11 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
 
     boolean isSecret() {
         return name.equals(CLUSTER_SECRET);
+    }
+
+    /** One of several files that {@link NodeSettings} sets together. */
+    private static NodeVariable file(String name, String meaning) {
+        return new NodeVariable(name, "empty", meaning, (value, options) -> {});
     }
 
     private static void seeds(String value, KeplerOptions.Builder options) {

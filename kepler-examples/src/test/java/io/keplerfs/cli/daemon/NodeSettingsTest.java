@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.TlsFiles;
 import io.keplerfs.cli.daemon.NodeSettings.BadSettingsException;
 import io.keplerfs.cli.daemon.NodeSettings.Effective;
 import io.keplerfs.values.Network;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +52,12 @@ class NodeSettingsTest {
     }
 
     @Test
+    void aCertificateWithoutItsKeyIsRefused() {
+        assertThatThrownBy(() -> NodeSettings.read(Map.of("NODE_ID", "a", "HTTP_TLS_CERT", "http.crt"), Map.of()))
+                .hasMessageContaining("Set HTTP_TLS_KEY too");
+    }
+
+    @Test
     void everyVariableReachesItsOption() {
         Map<String, String> environment = new HashMap<>();
         environment.put("NODE_ID", "node-b");
@@ -67,6 +75,8 @@ class NodeSettingsTest {
         environment.put("ADVERTISE_HOST", "b.example");
         environment.put("S3_PORT", "0");
         environment.put("ZONE", "rack-7");
+        environment.put("HTTP_TLS_CERT", "http.crt");
+        environment.put("HTTP_TLS_KEY", "http.key");
         environment.put("WEIGHT", "4");
         environment.put("CLUSTER_SECRET", "correct horse battery");
         environment.put("INSECURE_NETWORK", "true");
@@ -86,6 +96,8 @@ class NodeSettingsTest {
 
         assertThat(options.label()).isEqualTo("node-b");
         assertThat(options.httpPort()).isEqualTo(3001);
+        assertThat(options.httpTls())
+                .contains(new TlsFiles(Path.of("http.crt"), Path.of("http.key"), Optional.empty()));
         assertThat(options.gossipPort()).isEqualTo(4001);
         assertThat(options.transferPort()).isZero();
         assertThat(options.seeds()).containsExactly("10.0.0.1:4000", "[::1]:4002");

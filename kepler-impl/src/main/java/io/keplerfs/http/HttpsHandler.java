@@ -1,0 +1,68 @@
+package io.keplerfs.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Speaks TLS on one connection. A client that fails at it is closed without a line in the log, because any stranger can do that. */
+final class HttpsHandler extends SslHandler {
+    private static final Logger log = LoggerFactory.getLogger(HttpsHandler.class);
+
+    private static final byte HANDSHAKE_RECORD = 0x16;
+
+    private boolean begun;
+
+    HttpsHandler(SSLContext context) {
+        super(newEngine(context));
+    }
+
+    private static SSLEngine newEngine(SSLContext context) {
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(false);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setProtocols(new String[] {"TLSv1.3", "TLSv1.2"});
+        // Forward secrecy and authenticated encryption only. The suites of TLS 1.3 have no "WITH".
+        parameters.setCipherSuites(Arrays.stream(parameters.getCipherSuites())
+                .filter(suite -> !suite.contains("_WITH_") || (suite.contains("_ECDHE_") && !suite.contains("_CBC_")))
+                .toArray(String[]::new));
+        parameters.setApplicationProtocols(new String[] {"http/1.1", "http/1.0"});
+        engine.setSSLParameters(parameters);
+        return engine;
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+        if (!begun && in.getByte(in.readerIndex()) != HANDSHAKE_RECORD) {
+            in.skipBytes(in.readableBytes());
+            ctx.writeAndFlush(plainRefusal()).addListener(sent -> ctx.close());
+            return;
+        }
+        begun = true;
+        try {
+            super.decode(ctx, in, out);
+        } catch (SSLException | RuntimeException failed) {
+            log.debug("TLS of {} failed: {}", ctx.channel(), failed.toString());
+            in.skipBytes(in.readableBytes());
+            ctx.close();
+        }
+    }
+
+    private static ByteBuf plainRefusal() {
+        byte[] body = Problem.invalid("this port speaks only TLS. Begin the address with https://")
+                .reply()
+                .body();
+        String head = "HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\nConnection: close\r\n"
+                + "Content-Length: " + body.length + "\r\n\r\n";
+        return Unpooled.wrappedBuffer(head.getBytes(StandardCharsets.US_ASCII), body);
+    }
+}

@@ -1,0 +1,100 @@
+package io.keplerfs.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.TlsFiles;
+import io.keplerfs.tls.OpenSsl;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The Java client at a gateway with TLS. */
+class HttpsTest {
+    @TempDir
+    Path directory;
+
+    private OpenSsl openssl;
+    private KeplerNode node;
+    private String url;
+
+    @BeforeEach
+    void start() throws Exception {
+        openssl = new OpenSsl(directory);
+        Path current = link(openssl.issue("IP:127.0.0.1"));
+        node = KeplerNode.start(KeplerOptions.local("a", directory.resolve("data"))
+                .fsync(false)
+                .httpTls(current.resolve("tls.crt"), current.resolve("tls.key"))
+                .build());
+        node.cluster().createBucket("files");
+        url = node.httpUri().orElseThrow().toString();
+    }
+
+    @AfterEach
+    void stop() {
+        if (node != null) {
+            node.close();
+        }
+    }
+
+    @Test
+    void filesTravelOverHttps() throws Exception {
+        assertThat(url).startsWith("https://");
+        try (KeplerCluster remote = KeplerCluster.connect(url, Credentials.NONE.trusting(openssl.authority()))) {
+            for (int size : new int[] {0, 4096, 5_000_000}) {
+                byte[] content = new byte[size];
+                new Random(size).nextBytes(content);
+                remote.bucket("files").put("one", content);
+                try (InputStream in = remote.bucket("files").open("one")) {
+                    assertThat(Arrays.mismatch(in.readAllBytes(), content)).isNegative();
+                }
+            }
+        }
+    }
+
+    @Test
+    void aClientWithoutTheAuthorityOrWithoutTlsLearnsWhatToDo() {
+        assertThatThrownBy(() -> call(url, Credentials.NONE)).hasMessageContaining("KEPLER_CA_FILE");
+        assertThatThrownBy(() -> call(url.replace("https", "http"), Credentials.NONE))
+                .hasMessageContaining("https://");
+    }
+
+    @Test
+    void aSwappedLinkBringsTheNextCertificateWhoseNameIsChecked() throws Exception {
+        TlsFiles next = openssl.issue("DNS:elsewhere.example");
+
+        link(next);
+
+        await().atMost(DiskCluster.PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(() -> call(url, Credentials.NONE.trusting(next.certificate())));
+        assertThatThrownBy(() -> call(url, Credentials.NONE.trusting(openssl.authority())))
+                .hasMessageContaining("elsewhere.example");
+    }
+
+    /** Swaps a link to the directory of the files, as Kubernetes does. */
+    private Path link(TlsFiles files) throws IOException {
+        Path next =
+                Files.createSymbolicLink(directory.resolve("next"), files.key().getParent());
+        return Files.move(next, directory.resolve("current"), StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void call(String url, Credentials credentials) throws IOException {
+        try (KeplerCluster remote = KeplerCluster.connect(url, credentials)) {
+            assertThat(remote.buckets()).hasSize(1);
+        }
+    }
+}
