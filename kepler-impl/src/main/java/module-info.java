@@ -12,6 +12,7 @@ module io.keplerfs.impl {
     requires io.netty.handler;
     requires io.netty.transport;
     requires java.sql;
+    requires jdk.management;
     requires okhttp3;
     requires okio;
     requires org.slf4j;

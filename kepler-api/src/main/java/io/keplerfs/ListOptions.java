@@ -80,7 +80,7 @@ public final class ListOptions {
         return after;
     }
 
-    /** The largest number of files and common prefixes on one page. */
+    /** The largest number of files and common prefixes on one page. A page with long keys or much metadata has fewer. */
     public int pageSize() {
         return pageSize;
     }

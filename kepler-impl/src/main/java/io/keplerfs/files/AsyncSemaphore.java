@@ -49,8 +49,8 @@ public final class AsyncSemaphore {
         }
     }
 
-    synchronized boolean isAwaited() {
-        return !waiting.isEmpty();
+    synchronized int waiters() {
+        return waiting.size();
     }
 
     synchronized boolean tryAcquire() {

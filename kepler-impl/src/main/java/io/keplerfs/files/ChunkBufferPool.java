@@ -15,6 +15,7 @@ import java.util.concurrent.Semaphore;
  */
 public final class ChunkBufferPool {
     private final int sizeBytes;
+    private final int count;
     private final Path directory;
     private final AsyncSemaphore permits;
     /** One permit for each buffer that may be replaced while slow owners still read it. */
@@ -25,6 +26,7 @@ public final class ChunkBufferPool {
     /** @param directory for the bytes of slow uploads, which get no buffer */
     public ChunkBufferPool(int sizeBytes, int count, Path directory) {
         this.sizeBytes = sizeBytes;
+        this.count = count;
         this.directory = directory;
         this.replacements = new Semaphore(count);
         this.permits = new AsyncSemaphore(
@@ -46,7 +48,12 @@ public final class ChunkBufferPool {
 
     /** Whether an upload waits for a buffer. */
     boolean isAwaited() {
-        return permits.isAwaited();
+        return permits.waiters() > 0;
+    }
+
+    /** Whether several uploads wait for each buffer. */
+    boolean isCrowded() {
+        return permits.waiters() >= 4 * count;
     }
 
     void release(ByteBuffer buffer) {

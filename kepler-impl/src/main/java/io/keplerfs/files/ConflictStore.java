@@ -148,7 +148,7 @@ final class ConflictStore {
                         prefix + options.prefix(),
                         after,
                         "",
-                        options.pageSize(),
+                        Math.min(options.pageSize(), Lister.BATCH),
                         PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(page -> page(prefix, page));
     }
@@ -156,9 +156,15 @@ final class ConflictStore {
     private static ConflictPage page(String prefix, ListResult.Page page) {
         List<Conflict> conflicts = new ArrayList<>();
         String last = "";
+        int weight = 0;
         for (ListResult.Entry entry : page.entries()) {
-            conflicts.add(
-                    ConflictRecord.fromBytes(entry.value().payload()).describe(ConflictRecord.fileOf(entry.key())));
+            if (weight >= ListingPageBuilder.FULL_WEIGHT) {
+                return new ConflictPage(conflicts, Optional.of(last));
+            }
+            Conflict conflict =
+                    ConflictRecord.fromBytes(entry.value().payload()).describe(ConflictRecord.fileOf(entry.key()));
+            conflicts.add(conflict);
+            weight += ListingPageBuilder.weight(conflict.loser());
             last = entry.key().substring(prefix.length());
         }
         return new ConflictPage(conflicts, page.more() ? Optional.of(last) : Optional.empty());

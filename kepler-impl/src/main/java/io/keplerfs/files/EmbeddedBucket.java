@@ -19,6 +19,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.wire.PushedStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -74,6 +75,9 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options) {
+        if (content instanceof PushedStream pushed) {
+            return putWithoutWaiting(key, pushed, options, pushed::whenReadable);
+        }
         UploadSource source = onWorker(key, content, options, node.workers().blocking());
         return async.upload(source, () -> {
             check(key, options);
@@ -98,19 +102,25 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         }
         if (content.length > node.limits().inlineLimitBytes()) {
             // Reading an array never blocks, so any number of these puts can wait for their turn.
-            UploadSource source = onWorker(
+            return putWithoutWaiting(
                     key,
                     new ByteArrayInputStream(content),
                     options,
                     node.workers().hashing());
-            return async.upload(source, () -> {
-                check(key, options);
-                return services.writer().put(name, key, source, options);
-            });
         }
         return async.write(services.writer().version(options.version()), version -> {
             check(key, options);
             return services.writer().putInline(name, key, content, options, version);
+        });
+    }
+
+    /** Puts content for which no thread has to wait. */
+    private CompletableFuture<FileInfo> putWithoutWaiting(
+            String key, InputStream content, PutOptions options, Executor reader) {
+        UploadSource source = onWorker(key, content, options, reader);
+        return async.upload(source, () -> {
+            check(key, options);
+            return services.writer().put(name, key, source, options);
         });
     }
 

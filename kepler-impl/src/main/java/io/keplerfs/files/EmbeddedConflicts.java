@@ -31,7 +31,8 @@ record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services,
                         "conflicts are listed one by one and with a quorum. Leave delimiter and consistency out");
             }
             return requireBucket(PutOptions.DEFAULT_TIMEOUT)
-                    .thenCompose(found -> services.conflicts().list(bucket.name(), options));
+                    .thenCompose(found ->
+                            services.lister().inTurn(() -> services.conflicts().list(bucket.name(), options)));
         });
     }
 

@@ -51,6 +51,12 @@ final class IncomingChunk {
         }
     }
 
+    /** Whether the disk answers and has room for a chunk. It takes no lock, so the loop may call it. */
+    static boolean canUseFile(NodeContext node) {
+        return node.rpc().reachable(node.rpc().self())
+                && node.store().usage().hasRoomForNew(node.limits().chunkSizeBytes());
+    }
+
     private boolean hasRoom(int bytes) {
         return node.store().usage().hasRoomForNew(bytes);
     }
@@ -86,11 +92,7 @@ final class IncomingChunk {
      */
     synchronized boolean keepsBuffer(double leastBytes) throws UnavailableException {
         ByteBuffer held = buffer;
-        if (held != null
-                && held.position() < leastBytes
-                && pool.isAwaited()
-                && node.rpc().reachable(node.rpc().self())
-                && hasRoom(held.capacity())) {
+        if (held != null && held.position() < leastBytes && pool.isAwaited() && canUseFile(node)) {
             buffer = null;
             CompletableFuture<Void> written = new CompletableFuture<>();
             pool.replace(held, written);

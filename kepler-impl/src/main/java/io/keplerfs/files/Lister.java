@@ -17,12 +17,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
 final class Lister {
     /** Entries fetched at a time. They come with their inline bytes, so a thousand of them could be 16 MB. */
-    private static final int BATCH = 250;
+    static final int BATCH = 250;
 
     private final NodeContext node;
     private final BucketCatalog buckets;
@@ -32,14 +34,23 @@ final class Lister {
         this.buckets = buckets;
     }
 
+    /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
+    <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {
+        AsyncSemaphore turns = node.limits().listings();
+        CompletableFuture<@Nullable Void> turn = turns.acquire(node.loop(), PutOptions.DEFAULT_TIMEOUT);
+        // The loop passes the turn on. Otherwise a queue of listings that fail at once would overflow the stack.
+        return turn.thenCompose(mine -> listing.get())
+                .whenComplete((page, failure) -> turn.thenRun(() -> node.loop().execute(turns::release)));
+    }
+
     CompletableFuture<ListPage> list(String bucket, ListOptions options) {
         boolean local = options.consistency() == Consistency.LOCAL;
         CompletableFuture<BucketRecord> record = local
                 ? buckets.requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT)
                 : buckets.require(bucket, PutOptions.DEFAULT_TIMEOUT);
         ListingPageBuilder page = new ListingPageBuilder(options);
-        return record.thenCompose(
-                found -> fill(bucket, found, options, page, page.start().orElse("")));
+        return record.thenCompose(found ->
+                inTurn(() -> fill(bucket, found, options, page, page.start().orElse(""))));
     }
 
     private CompletableFuture<ListPage> fill(

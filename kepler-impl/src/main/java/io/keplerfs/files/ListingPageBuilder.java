@@ -16,11 +16,18 @@ import org.jspecify.annotations.Nullable;
  * next page begins. Not thread-safe.
  */
 final class ListingPageBuilder {
+    /** A page ends early at so many characters of keys and metadata. A thousand files could otherwise be 30 MB of JSON. */
+    static final int FULL_WEIGHT = 256 << 10;
+
+    /** What an entry of metadata weighs besides its characters. */
+    private static final int ENTRY_WEIGHT = 16;
+
     private final ListOptions options;
     private final Fold fold;
     private final List<FileInfo> files = new ArrayList<>();
     private final List<String> prefixes = new ArrayList<>();
     private @Nullable String lastName;
+    private int weight;
     private boolean overflowed;
 
     ListingPageBuilder(ListOptions options) {
@@ -57,16 +64,28 @@ final class ListingPageBuilder {
         if (overflowed || (folded.isPresent() && shown)) {
             return;
         }
-        if (files.size() + prefixes.size() == options.pageSize()) {
+        if (files.size() + prefixes.size() == options.pageSize() || weight >= FULL_WEIGHT) {
             overflowed = true;
             return;
         }
         lastName = name;
         if (folded.isPresent()) {
             prefixes.add(name);
+            weight += name.length();
         } else {
-            files.add(file.get());
+            FileInfo info = file.get();
+            files.add(info);
+            weight += weight(info);
         }
+    }
+
+    static int weight(FileInfo file) {
+        return file.key().length()
+                + file.metadata().entrySet().stream()
+                        .mapToInt(entry -> ENTRY_WEIGHT
+                                + entry.getKey().length()
+                                + entry.getValue().length())
+                        .sum();
     }
 
     /** Where the search continues after a key: behind all keys that fold into the same prefix. */

@@ -70,6 +70,7 @@ public record NodeContext(
      * @param uploadBuffers chunk buffers of all uploads
      * @param readPermits one permit per chunk that readers hold in memory
      * @param smallReads one permit per small read that is on its way
+     * @param listings one permit per listing that fetches its entries
      * @param longestUpload time after which an upload can no longer be committed. It must be the same on every node
      * @param conflictRetention time for which the losing version of a conflict is kept
      * @param tombstoneRetention shortest time for which a tombstone is kept
@@ -80,6 +81,7 @@ public record NodeContext(
             ChunkBufferPool uploadBuffers,
             Semaphore readPermits,
             AsyncSemaphore smallReads,
+            AsyncSemaphore listings,
             Duration longestUpload,
             Duration conflictRetention,
             Duration tombstoneRetention) {}

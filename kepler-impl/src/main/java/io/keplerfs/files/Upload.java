@@ -110,11 +110,22 @@ final class Upload {
     private void readNext(UploadSource source) {
         if (window.size() >= WINDOW) {
             awaitFirst(dataIds, () -> readNext(source));
-        } else if (slow && !hasEnded()) {
+        } else if ((slow || isUnprovenInCrowd(source)) && !hasEnded()) {
             read(new IncomingChunk(node, null), source);
         } else {
             withBuffer(buffer -> read(new IncomingChunk(node, buffer), source));
         }
+    }
+
+    /**
+     * It takes a moment to find out that a stream is slow, and hundreds of such moments would hold up all other uploads. So a new
+     * stream of the gateway joins a long queue for buffers only with a whole chunk.
+     */
+    private boolean isUnprovenInCrowd(UploadSource source) {
+        return source.isPushed()
+                && sizeBytes == 0
+                && node.limits().uploadBuffers().isCrowded()
+                && IncomingChunk.canUseFile(node);
     }
 
     private void withBuffer(Consumer<ByteBuffer> use) {

@@ -7,17 +7,18 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.PushedStream;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ final class UploadSource {
 
     private final String file;
     private final InputStream in;
+    /** The same stream, if it is read without waiting. */
+    private final @Nullable PushedStream pushed;
+
     private final ProgressListener progress;
     private final ApplicationCalls calls;
     private final CallerThread caller = new CallerThread();
@@ -57,6 +61,7 @@ final class UploadSource {
             @Nullable Executor workers) {
         this.file = file;
         this.in = in;
+        this.pushed = workers != null && in instanceof PushedStream stream ? stream : null;
         this.progress = progress;
         this.calls = calls;
         this.reader = workers == null ? caller : read -> workers.execute(() -> runUntilClosed(read));
@@ -71,7 +76,11 @@ final class UploadSource {
         return new UploadSource(file, in, progress, calls, null);
     }
 
-    /** Reads the stream on threads of this node, for a caller that does not block. */
+    /**
+     * Reads the stream on threads of this node, for a caller that does not block.
+     *
+     * @param workers for a {@link PushedStream}, its {@link PushedStream#whenReadable}
+     */
     static UploadSource onWorker(
             String file, InputStream in, ProgressListener progress, ApplicationCalls calls, Executor workers) {
         return new UploadSource(file, in, progress, calls, workers);
@@ -90,6 +99,11 @@ final class UploadSource {
         }
     }
 
+    /** Whether the stream needs no thread while it waits. There can be thousands of these. */
+    boolean isPushed() {
+        return pushed != null;
+    }
+
     /** Whether a read may have to wait for bytes. */
     boolean mayBlock() {
         return in.getClass() != ByteArrayInputStream.class;
@@ -100,15 +114,15 @@ final class UploadSource {
      * takes.
      */
     CompletableFuture<byte[]> first(int bytes) {
-        return onReader(() -> {
-            ByteBuffer first = ByteBuffer.allocate(bytes);
-            int read = read(bytes, first::put);
-            if (read < bytes) {
-                progress.onProgress(read, read);
-            }
-            ahead = first.flip();
-            return Arrays.copyOf(first.array(), read);
-        });
+        ByteArrayOutputStream first = new ByteArrayOutputStream();
+        return new Read<>(bytes, first::write, read -> {
+                    if (read < bytes) {
+                        progress.onProgress(read, read);
+                    }
+                    ahead = ByteBuffer.wrap(first.toByteArray());
+                    return ahead.array();
+                })
+                .start();
     }
 
     /**
@@ -116,36 +130,13 @@ final class UploadSource {
      * or with null if the stream was so slow that the bytes are in a file.
      */
     CompletableFuture<@Nullable ByteBuffer> fill(IncomingChunk chunk, int bytes) {
-        return onReader(() -> {
-            int early = Math.min(bytes, ahead.remaining());
-            chunk.add(ahead.array(), ahead.position(), early);
-            ahead.position(ahead.position() + early);
-            int read = read(bytes - early, chunk::add);
-            if (early + read > 0) {
-                progress.onProgress(readBytes, -1);
-            }
-            return chunk.take();
-        });
-    }
-
-    private <T> CompletableFuture<T> onReader(Callable<T> work) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        try {
-            reader.execute(() -> {
-                try {
-                    if (commit.isCompletedExceptionally()) {
-                        throw new UnavailableException("the caller of the put of " + file + " has stopped waiting");
+        return new Read<@Nullable ByteBuffer>(bytes, chunk::add, read -> {
+                    if (read > 0) {
+                        progress.onProgress(readBytes, -1);
                     }
-                    result.complete(work.call());
-                } catch (Throwable failure) {
-                    result.completeExceptionally(failure);
-                }
-            });
-        } catch (RejectedExecutionException busy) {
-            result.completeExceptionally(
-                    new UnavailableException("too many uploads run on this node's own threads", busy));
-        }
-        return result;
+                    return chunk.take();
+                })
+                .start();
     }
 
     /** Takes bytes of the stream. */
@@ -153,15 +144,52 @@ final class UploadSource {
         void add(byte[] bytes, int offset, int length) throws IOException;
     }
 
-    /** Reads so many bytes, or to the end of the stream. A stream that outlives the node fails, so that its upload ends too. */
-    private int read(int length, Target target) throws IOException {
-        int wanted = Math.min(length, TRANSFER_BYTES);
-        byte[] buffer = transfer != null && transfer.length >= wanted ? transfer : new byte[wanted];
-        transfer = buffer;
-        int total = 0;
-        for (int bytes = 0; bytes >= 0 && total < length; total += Math.max(bytes, 0)) {
+    /** Reads so many bytes, or to the end of the stream. It gives its thread back whenever a {@link PushedStream} has no bytes. */
+    private final class Read<T extends @Nullable Object> implements Runnable {
+        private final CompletableFuture<T> result = new CompletableFuture<>();
+        private final int length;
+        private final Target target;
+        private final IntFunction<T> finish;
+        private int total;
+
+        /** @param finish makes the result from the number of bytes that were read */
+        Read(int length, Target target, IntFunction<T> finish) {
+            this.length = length;
+            this.target = target;
+            this.finish = finish;
+        }
+
+        CompletableFuture<T> start() {
             try {
-                bytes = read(length - total, buffer, target);
+                reader.execute(this);
+            } catch (RejectedExecutionException busy) {
+                result.completeExceptionally(
+                        new UnavailableException("too many uploads run on this node's own threads", busy));
+            }
+            return result;
+        }
+
+        @Override
+        public void run() {
+            try {
+                if (commit.isCompletedExceptionally()) {
+                    throw new UnavailableException("the caller of the put of " + file + " has stopped waiting");
+                }
+                if (readOn()) {
+                    result.complete(finish.apply(total));
+                } else {
+                    reader.execute(this);
+                }
+            } catch (Throwable failure) {
+                result.completeExceptionally(failure);
+            }
+        }
+
+        /** Returns false if it has to wait for bytes. A stream that outlives the node fails, so that its upload ends too. */
+        private boolean readOn() throws IOException {
+            boolean complete;
+            try {
+                complete = copy();
             } catch (IOException broken) {
                 if (!calls.hasEnded()) {
                     throw broken;
@@ -173,22 +201,49 @@ final class UploadSource {
             if (calls.hasEnded()) {
                 throw calls.closed();
             }
+            return complete;
         }
-        readBytes += total;
-        return total;
+
+        private boolean copy() throws IOException {
+            while (total < length && !calls.hasEnded()) {
+                ByteBuffer bytes = ahead.hasRemaining() ? takeAhead(length - total) : next(length - total);
+                if (bytes == null) {
+                    return true;
+                } else if (bytes.hasRemaining()) {
+                    target.add(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+                    total += bytes.remaining();
+                } else if (pushed != null) {
+                    return false;
+                }
+            }
+            return true;
+        }
     }
 
-    private int read(int most, byte[] buffer, Target target) throws IOException {
-        int asked = Math.min(most, buffer.length);
+    private ByteBuffer takeAhead(int most) {
+        ByteBuffer taken = ahead.slice(ahead.position(), Math.min(most, ahead.remaining()));
+        if (!ahead.position(ahead.position() + taken.remaining()).hasRemaining()) {
+            ahead = ByteBuffer.allocate(0);
+        }
+        return taken;
+    }
+
+    /** The next bytes of the stream, or null at its end. */
+    private @Nullable ByteBuffer next(int most) throws IOException {
+        ByteBuffer bytes = pushed != null ? pushed.poll(most) : read(Math.min(most, TRANSFER_BYTES));
+        readBytes += bytes == null ? 0 : bytes.remaining();
+        return bytes;
+    }
+
+    private @Nullable ByteBuffer read(int asked) throws IOException {
+        byte[] buffer = transfer != null && transfer.length >= asked ? transfer : new byte[asked];
+        transfer = buffer;
         int bytes = in.read(buffer, 0, asked);
         if (bytes > asked) {
             throw new IOException(
                     "the stream of " + file + " returned " + bytes + " bytes, but was asked for " + asked);
         }
-        if (bytes > 0) {
-            target.add(buffer, 0, bytes);
-        }
-        return bytes;
+        return bytes < 0 ? null : ByteBuffer.wrap(buffer, 0, bytes);
     }
 
     /** Fails if the caller was interrupted first. Otherwise the file may appear from now on. */

@@ -14,6 +14,11 @@ interface BodyReceiver {
     /** Ends an incomplete body. Does nothing after {@link #end}. */
     void fail(IOException reason);
 
+    /** Memory that the received bytes take now. */
+    default int heldBytes() {
+        return 0;
+    }
+
     /** Whether the connection must stop reading. The receiver later tells the connection to continue. */
     default boolean full() {
         return false;

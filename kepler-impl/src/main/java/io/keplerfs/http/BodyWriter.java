@@ -25,7 +25,7 @@ final class BodyWriter {
     private static final Logger log = LoggerFactory.getLogger(BodyWriter.class);
 
     /** One piece is being sent while the next one is read. */
-    private static final int PIECES_IN_FLIGHT = 2;
+    static final int PIECES_IN_FLIGHT = 2;
 
     private final Exchange exchange;
     private final HttpConnection connection;
@@ -34,6 +34,7 @@ final class BodyWriter {
     private final Reply head;
     private final FileSnapshot file;
     private final byte[] suffix;
+    private final int pieceBytes;
 
     /** Pieces that may be sent now. The body has a worker while it is above 0. All fields below belong to that worker. */
     private final AtomicInteger room = new AtomicInteger(PIECES_IN_FLIGHT);
@@ -52,7 +53,8 @@ final class BodyWriter {
             WorkerPool readers,
             Reply head,
             FileSnapshot file,
-            BodyParts body) {
+            BodyParts body,
+            int pieceBytes) {
         this.exchange = exchange;
         this.connection = connection;
         this.ctx = ctx;
@@ -60,10 +62,11 @@ final class BodyWriter {
         this.head = head;
         this.file = file;
         this.parts = body.parts().iterator();
+        this.pieceBytes = pieceBytes;
         this.suffix = body.suffix();
     }
 
-    /** Sends pieces until the client has to catch up, or to the end. Runs on a worker. */
+    /** Sends pieces until the client has to catch up, other downloads wait for a worker, or the body ends. Runs on a worker. */
     void run() {
         try {
             do {
@@ -72,8 +75,12 @@ final class BodyWriter {
                     return;
                 }
                 sendPiece();
-            } while (room.decrementAndGet() > 0);
-            connection.awaitClient(() -> room.get() == 0);
+                if (room.decrementAndGet() == 0) {
+                    connection.awaitClient(() -> room.get() == 0);
+                    return;
+                }
+            } while (!readers.isAwaited());
+            readers.goOn(this::run);
         } catch (Throwable failure) {
             fail(failure);
         }
@@ -104,7 +111,7 @@ final class BodyWriter {
     }
 
     private ByteBuf readPiece() throws IOException {
-        int wanted = (int) Math.min(leftOfPart, GatewayLimits.PIECE_BYTES);
+        int wanted = (int) Math.min(leftOfPart, pieceBytes);
         int full = prefix.length + wanted;
         ByteBuf piece = ctx.alloc().directBuffer(full);
         try {

@@ -19,9 +19,17 @@ final class ByteMeter extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof ByteBuf bytes) {
             metrics.bytesIn.add(bytes.readableBytes());
-            connection.bytesArrived();
+            connection.bytesArrived(bytes.capacity());
         }
         ctx.fireChannelRead(message);
+    }
+
+    /** Netty's decoders read on by themselves until they have a message. Only the connection knows whether there is room for it. */
+    @Override
+    public void read(ChannelHandlerContext ctx) {
+        if (connection.wantsInput()) {
+            ctx.read();
+        }
     }
 
     @Override

@@ -33,6 +33,11 @@ final class CollectedBody implements BodyReceiver {
     }
 
     @Override
+    public int heldBytes() {
+        return bytes.length;
+    }
+
+    @Override
     public void end() {
         if (filled != length) {
             throw new IllegalStateException("a body of " + length + " bytes ended after " + filled);

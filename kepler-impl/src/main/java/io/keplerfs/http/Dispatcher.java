@@ -197,10 +197,11 @@ final class Dispatcher {
     }
 
     private void health(Exchange exchange, boolean withRedundant, Predicate<NodeHealth> healthy) {
-        exchange.then(gateway.health.health(withRedundant), health -> {
+        boolean onlyLive = exchange.endpoint() == Endpoint.LIVE;
+        exchange.then(onlyLive ? gateway.health.liveness() : gateway.health.health(withRedundant), health -> {
             HttpResponseStatus status =
                     healthy.test(health) ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE;
-            JsonObject json = Json.health(health);
+            JsonObject json = onlyLive ? Json.liveness(health) : Json.health(health);
             if (withRedundant) {
                 json.addProperty("redundant", health.redundant());
             }

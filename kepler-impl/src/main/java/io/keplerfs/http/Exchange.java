@@ -121,8 +121,21 @@ final class Exchange {
     }
 
     /** Prepares a response whose body workers send piece by piece. */
-    BodyWriter stream(Reply head, FileSnapshot file, BodyParts body) {
-        return new BodyWriter(this, connection, ctx, gateway.readers, head, file, body);
+    BodyWriter stream(Reply head, FileSnapshot file, BodyParts body, int pieceBytes) {
+        return new BodyWriter(this, connection, ctx, gateway.readers, head, file, body, pieceBytes);
+    }
+
+    /** The caller that the {@link ConnectionBudget} charges for this request. Empty for a stranger. */
+    String payer() {
+        return switch (endpoint) {
+            case LIVE, READY, REDUNDANT, INDEX, NONE -> "";
+            default -> "anonymous";
+        };
+    }
+
+    /** Reserves memory until the request has ended, or refuses the request. */
+    void reserve(long bytes, ConnectionBudget.Need need) throws RefusedRequestException {
+        connection.reserve(this, bytes, need);
     }
 
     /** Reserves the right to answer. Returns false if the request was answered already. */

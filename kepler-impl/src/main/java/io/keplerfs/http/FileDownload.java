@@ -12,6 +12,9 @@ import java.util.List;
 
 /** Serves GET and HEAD of a file. Workers read large files, because reading waits for other nodes. */
 final class FileDownload {
+    /** What the stream of a file holds on its own. Whole chunks have their own share of the heap, and go back after a second. */
+    private static final int STREAM_BYTES = 64 << 10;
+
     private final GatewayContext gateway;
 
     FileDownload(GatewayContext gateway) {
@@ -113,12 +116,21 @@ final class FileDownload {
             exchange.answer(reply);
         } else if (small) {
             ByteRange range = body.parts().get(0).range();
+            exchange.reserve(range.length() + chunkIdBytes(snapshot), ConnectionBudget.Need.REQUEST);
             exchange.then(
                     snapshot.readAsync(range.first(), (int) range.length()),
                     bytes -> exchange.answer(reply.withBody(bytes)));
         } else {
-            gateway.readers.run(exchange.stream(reply, snapshot, body)::run);
+            int pieceBytes = gateway.budget.isRoomy() ? GatewayLimits.PIECE_BYTES : GatewayLimits.SMALL_PIECE_BYTES;
+            long inFlightBytes = Math.min(body.length(), (long) BodyWriter.PIECES_IN_FLIGHT * pieceBytes);
+            exchange.reserve(inFlightBytes + STREAM_BYTES + chunkIdBytes(snapshot), ConnectionBudget.Need.TRANSFER);
+            gateway.readers.goOn(exchange.stream(reply, snapshot, body, pieceBytes)::run);
         }
+    }
+
+    /** A reader holds 32 bytes for each chunk of at least a mebibyte, but one index chunk at most. */
+    private static long chunkIdBytes(FileSnapshot snapshot) {
+        return Math.min(32 * (snapshot.info().sizeBytes() >> 20), 256 << 10);
     }
 
     private void describe(FileInfo file, HttpHeaders headers) {

@@ -6,9 +6,8 @@ import io.keplerfs.PutOptions;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
-import java.util.concurrent.Future;
 
-/** Serves PUT of a file. Small files go straight to the cluster, all others through a worker. */
+/** Serves PUT of a file. Small files go straight to the cluster, all others through a {@link BodyPipe}. */
 final class FileUpload {
     private final GatewayContext gateway;
 
@@ -27,30 +26,13 @@ final class FileUpload {
                             bucket.putAsync(target.key(), content, options),
                             written -> exchange.answer(reply(written, options))));
         }
-        WorkerPool workers = gateway.workers;
-        BodyPipe pipe = new BodyPipe(gateway.limits().pipeBytes(), roomAgain, workers::slowWorkFound);
-        Future<?> tooLate = exchange.answerAfter(
-                options.timeout(),
-                () -> workers.busy("Waited for " + options.timeout().toMillis() + " ms")
-                        .reply());
-        try {
-            workers.run(() -> {
-                try {
-                    if (tooLate.cancel(false)) {
-                        exchange.attempt(
-                                () -> exchange.answer(reply(bucket.put(target.key(), pipe, options), options)));
-                    }
-                } finally {
-                    pipe.abandon();
-                    if (pipe.isClientSlow()) {
-                        workers.slowWorkEnded();
-                    }
-                }
-            });
-        } catch (RefusedRequestException full) {
-            tooLate.cancel(false);
-            throw full;
-        }
+        exchange.reserve(0, ConnectionBudget.Need.TRANSFER);
+        BodyPipe pipe = new BodyPipe(
+                () -> gateway.budget.isRoomy() ? gateway.limits().pipeBytes() : GatewayLimits.SMALL_PIECE_BYTES,
+                roomAgain,
+                gateway.workers::goOn);
+        exchange.then(
+                bucket.putAsync(target.key(), pipe, options), written -> exchange.answer(reply(written, options)));
         return pipe;
     }
 

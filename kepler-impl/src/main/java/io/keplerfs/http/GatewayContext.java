@@ -17,6 +17,7 @@ final class GatewayContext {
     /** For downloads, which no client blocks. */
     final WorkerPool readers;
 
+    final ConnectionBudget budget;
     final GatewayMetrics metrics = new GatewayMetrics();
     final ExceptionMapper exceptions;
 
@@ -34,6 +35,7 @@ final class GatewayContext {
         GatewayLimits limits = options.limits();
         this.workers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());
         this.readers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());
+        this.budget = new ConnectionBudget(limits.memoryBytes(), limits.connections(), options.nanoClock());
         this.exceptions = new ExceptionMapper(options.label(), nanoTime());
     }
 

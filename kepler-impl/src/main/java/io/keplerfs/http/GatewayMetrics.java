@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
 /**
- * Counts the requests, bytes and refused connections of one gateway. Thread-safe.
+ * Counts the requests, bytes and evicted connections of one gateway. Thread-safe.
  *
  * <p>Requests are counted by path template, known method and status, never by file or client, so that memory stays bounded.
  */
@@ -18,7 +18,7 @@ final class GatewayMetrics {
     final LongAdder inFlight = new LongAdder();
     final LongAdder bytesIn = new LongAdder();
     final LongAdder bytesOut = new LongAdder();
-    final LongAdder refusedConnections = new LongAdder();
+    final LongAdder evictedConnections = new LongAdder();
     private final SortedMap<String, Totals> requests = new ConcurrentSkipListMap<>();
 
     /** Number and total time of all requests with the same labels. */

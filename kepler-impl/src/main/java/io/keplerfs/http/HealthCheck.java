@@ -8,4 +8,9 @@ import java.util.concurrent.CompletableFuture;
 public interface HealthCheck {
     /** @param withRedundant whether {@link NodeHealth#redundant} is wanted. Otherwise it is false */
     CompletableFuture<NodeHealth> health(boolean withRedundant);
+
+    /** Like {@link #health}, but only {@link NodeHealth#live} and the reason count. So a node need not ask any other. */
+    default CompletableFuture<NodeHealth> liveness() {
+        return health(false);
+    }
 }

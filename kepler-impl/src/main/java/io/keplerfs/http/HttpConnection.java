@@ -4,6 +4,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderResult;
@@ -21,7 +22,10 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,9 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the requests of one client connection and sends the responses, one request at a time.
  *
- * <p>Confined to its event loop, except {@link #head} and {@link #sent}, which workers call too. Netty's auto-read is off, so the
- * connection gets one message for each read that it requests. While it does not read, TCP slows the client down to the speed of
- * the cluster.
+ * <p>Confined to its event loop, except where a method says otherwise. The connection reads and parses only while it {@linkplain
+ * #wantsInput wants input}. While it does not, TCP slows the client down to the speed of the cluster. After each step it tells the
+ * {@link ConnectionBudget} what it holds.
  *
  * <pre>
  *   HEAD -- headers read --> BODY -- last byte read --> SERVING -- response sent --> HEAD
@@ -42,6 +46,10 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
+
+    private static final Problem NO_ROOM = Problem.unavailable(
+            "this node has no memory for more requests of this caller. Nothing was changed, so try again, or ask another node",
+            1);
 
     private enum Phase {
         HEAD,
@@ -53,20 +61,32 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private final GatewayContext gateway;
     private final Dispatcher dispatcher;
+    private final RequestDecoder decoder = new RequestDecoder(this::wantsInput);
+    private final ConnectionBudget.Account account;
     private ChannelHandlerContext ctx;
     private DeadlineTimer deadline;
     private Phase phase = Phase.HEAD;
     private @Nullable Exchange exchange;
     private @Nullable BodyReceiver body;
-    private boolean headBegun;
+    private BodyPace pace = new BodyPace();
+    private String address = "";
+
     /** Whether the time for the current head runs. More bytes do not start it again. */
     private boolean headTimed;
 
-    private boolean reading;
-    private boolean readAgain;
+    /** Since when the connection waits for its client, or {@link ConnectionBudget#NOT_WAITING}. */
+    private long waitingSinceNanos;
 
-    /** Whether a requested message has not arrived yet. */
-    private boolean awaiting;
+    /** Whether the decoder is delivering a message. It goes on by itself then. */
+    private boolean parsing;
+
+    /** Whether a request without a body has ended before it had a receiver. The decoder delivers such an end with the head. */
+    private boolean endWaits;
+
+    private int lastReadBytes;
+
+    /** Size of a whole response that the client has not taken yet. */
+    private long unsentBytes;
 
     /** Whether the client has closed its sending side. It may still read, so requests that it sent before are served. */
     private boolean inputClosed;
@@ -75,6 +95,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     HttpConnection(GatewayContext gateway, Dispatcher dispatcher) {
         this.gateway = gateway;
         this.dispatcher = dispatcher;
+        this.account = gateway.budget.open(() -> later(this::evicted));
+    }
+
+    RequestDecoder decoder() {
+        return decoder;
     }
 
     @Override
@@ -85,48 +110,60 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        headTimed = true;
-        deadline.in(gateway.timeouts().head());
-        readMore();
+        address = ((InetSocketAddress) context.channel().remoteAddress()).getHostString();
+        timeHead();
+        readOn();
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        awaiting = false;
+        parsing = true;
         try {
-            if (phase == Phase.LINGER) {
-                readMore();
-            } else if (message instanceof HttpRequest head && phase == Phase.HEAD) {
+            if (message instanceof HttpRequest head && phase == Phase.HEAD) {
                 begin(head);
             } else if (message instanceof HttpContent content && phase == Phase.BODY) {
                 accept(content);
             }
         } finally {
+            parsing = false;
             ReferenceCountUtil.release(message);
         }
     }
 
+    /** A requested read ends even if it has brought no whole message, so the connection asks again. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (phase == Phase.HEAD && headBegun && !headTimed) {
+        readOn();
+    }
+
+    /** Notes that bytes arrived from the network, before they are decrypted and parsed. */
+    void bytesArrived(int bufferBytes) {
+        lastReadBytes = bufferBytes;
+        timeHead();
+    }
+
+    private void timeHead() {
+        if (phase == Phase.HEAD && !headTimed) {
             headTimed = true;
-            deadline.in(gateway.timeouts().head());
-        }
-        if (awaiting && !reading) {
-            readMore(); // a requested read ends even if it has brought no whole message
+            waitForClient(gateway.timeouts().head());
         }
     }
 
-    /** Notes that bytes arrived from the network, before they are parsed. */
-    void bytesArrived() {
-        headBegun = phase == Phase.HEAD;
+    private void waitForClient(Duration limit) {
+        waitingSinceNanos = gateway.nanoTime();
+        deadline.in(limit);
+    }
+
+    private void waitForNode() {
+        waitingSinceNanos = ConnectionBudget.NOT_WAITING;
+        deadline.clear();
     }
 
     private void begin(HttpRequest head) {
         phase = Phase.BODY;
-        headBegun = false;
         headTimed = false;
-        deadline.clear();
+        pace = new BodyPace();
+        waitForNode();
         gateway.metrics.inFlight.increment();
         Exchange begun = new Exchange(this, ctx, gateway, head);
         exchange = begun;
@@ -147,7 +184,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                         Reply.newHeaders(),
                         EmptyHttpHeaders.INSTANCE));
             }
-            readBody(receiver);
+            if (!parsing) {
+                resume();
+            }
         });
     }
 
@@ -155,77 +194,163 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         BodyReceiver receiver = body;
         Exchange current = exchange;
         if (receiver == null || current == null) {
-            return; // the request was refused, and the connection closes after the response
+            endWaits = content == LastHttpContent.EMPTY_LAST_CONTENT;
+            return;
         }
         DecoderResult decoded = content.decoderResult();
         if (decoded.isFailure()) {
-            current.refuse(Problem.invalid("the body is malformed: "
+            refuseBody(Problem.invalid("the body is malformed: "
                     + RequestText.printable(String.valueOf(decoded.cause().getMessage()))));
-            receiver.fail(new IOException("the client sent a malformed chunk", decoded.cause()));
             return;
         }
+        pace.received(content.content().readableBytes(), gateway.nanoTime());
+        waitForNode();
         try {
             receiver.accept(content.content());
         } catch (RefusedRequestException refusal) {
-            body = null;
-            current.refuse(refusal.problem());
+            refuseBody(refusal.problem());
             return;
         }
-        if (content instanceof LastHttpContent) {
+        if (content instanceof LastHttpContent && charge()) {
             phase = Phase.SERVING;
-            deadline.clear();
             current.requestEnded = true;
             current.attempt(receiver::end);
-        } else {
-            readBody(receiver);
         }
     }
 
-    private void readBody(BodyReceiver receiver) {
-        if (receiver.full()) {
-            deadline.clear(); // the client may be silent, because the cluster is slow
-        } else {
-            deadline.in(gateway.timeouts().bodySilence());
-            readMore();
+    private void refuseBody(Problem problem) {
+        if (exchange != null) {
+            exchange.refuse(problem);
         }
+        dropBody(problem.detail());
+    }
+
+    private void dropBody(String reason) {
+        BodyReceiver cut = body;
+        body = null;
+        if (cut != null) {
+            cut.fail(new IOException(reason));
+        }
+    }
+
+    boolean wantsInput() {
+        return account.isOpen()
+                && switch (phase) {
+                    case HEAD, LINGER -> true;
+                    case BODY -> body != null && !body.full();
+                    case SERVING, CLOSED -> false;
+                };
+    }
+
+    /** A single byte that is not parsed yet keeps the whole buffer of its read, so the buffers are small when memory is scarce. */
+    int nextReadBytes() {
+        if (gateway.budget.isCongested()) {
+            return GatewayLimits.CONGESTED_READ_BYTES;
+        }
+        return phase != Phase.HEAD && gateway.budget.isRoomy()
+                ? GatewayLimits.READ_BYTES
+                : GatewayLimits.SMALL_READ_BYTES;
     }
 
     /** Continues to read the body. Thread-safe. */
     private void roomAgain() {
-        try {
-            ctx.executor().execute(() -> {
-                BodyReceiver receiver = body;
-                if (phase == Phase.BODY && receiver != null) {
-                    readBody(receiver);
-                }
-            });
-        } catch (RejectedExecutionException closed) {
-            log.debug("{} was closed with its gateway", ctx.channel());
-        }
+        later(this::resume);
     }
 
-    /** Reads until no message is ready. Recursion would overflow the stack when a client sends ten thousand one-byte chunks. */
-    private void readMore() {
-        readAgain = true;
-        if (reading) {
-            return;
+    /** Goes on after a pause, first with the bytes that have arrived before it. */
+    private void resume() {
+        if (endWaits && body != null) {
+            endWaits = false;
+            accept(LastHttpContent.EMPTY_LAST_CONTENT);
         }
-        reading = true;
-        try {
-            while (readAgain) {
-                readAgain = false;
-                awaiting = true;
+        if (wantsInput() && decoder.isPaused()) {
+            timeHead();
+            decoder.resume(ctx.pipeline().context(decoder));
+        }
+        readOn();
+    }
+
+    private void readOn() {
+        // A worker may make room at any moment, and then calls resume. Until then the decoder may still have messages.
+        boolean reads = wantsInput() && !decoder.isPaused();
+        if (reads && phase == Phase.BODY) {
+            pace.waits(true, gateway.nanoTime());
+            waitForClient(pace.timeLeft(gateway.timeouts()));
+            waitingSinceNanos -= pace.nanosWithoutProgress();
+        }
+        if (charge() && reads) {
+            if (inputClosed) {
+                ctx.close();
+            } else {
                 ctx.read();
             }
-        } finally {
-            reading = false;
         }
-        closeIfInputEnded();
     }
 
-    private void closeIfInputEnded() {
-        if (awaiting && inputClosed && phase != Phase.CLOSED) {
-            ctx.close();
+    /** Tells the budget what this connection holds. If that does not fit, it ends the request and returns false. */
+    private boolean charge() {
+        String payer = exchange == null || body == null ? "" : exchange.payer();
+        if (payer.isEmpty()) {
+            long since = waitingSinceNanos == ConnectionBudget.NOT_WAITING ? gateway.nanoTime() : waitingSinceNanos;
+            gateway.budget.chargeStranger(account, address, heldBytes(), since);
+            return account.isOpen();
+        }
+        if (gateway.budget.charge(account, payer, heldBytes() + GatewayLimits.REQUEST_BYTES, waitingSinceNanos)) {
+            return true;
+        }
+        if (phase == Phase.BODY) {
+            refuseBody(NO_ROOM);
+            charge();
+        } else {
+            evicted();
+        }
+        return false;
+    }
+
+    private long heldBytes() {
+        long bytes = GatewayLimits.CONNECTION_BYTES
+                + decoder.heldBytes()
+                + unsentBytes
+                + (body == null ? 0 : body.heldBytes());
+        if (gateway.options.tls().isPresent()) {
+            bytes += GatewayLimits.TLS_BYTES + 2L * lastReadBytes;
+            if (phase != Phase.SERVING && ctx.channel().isActive()) {
+                // TLS answers some records by itself, also if the client never reads.
+                bytes += ctx.channel().bytesBeforeWritable();
+            }
+        }
+        return bytes;
+    }
+
+    /** Reserves memory until the request has ended. Thread-safe. */
+    void reserve(Exchange asking, long bytes, ConnectionBudget.Need need) throws RefusedRequestException {
+        if (!gateway.budget.reserve(account, asking.payer(), bytes, need)) {
+            throw new RefusedRequestException(NO_ROOM);
+        }
+    }
+
+    private void evicted() {
+        if (ctx.channel().isActive()) {
+            gateway.metrics.evictedConnections.increment();
+            log.debug("{} is closed in phase {} to make room for others", ctx.channel(), phase);
+            cut();
+        }
+    }
+
+    /** Closes at once. TLS would wait for the client, and the kernel would keep megabytes of a response that nobody reads. */
+    private void cut() {
+        if (phase == Phase.SERVING && ctx.channel().isActive()) {
+            ctx.channel().config().setOption(ChannelOption.SO_LINGER, 0);
+        }
+        ctx.pipeline().firstContext().close();
+    }
+
+    /** Thread-safe. */
+    private void later(Runnable step) {
+        try {
+            ctx.executor().execute(step);
+        } catch (RejectedExecutionException closed) {
+            log.debug("{} was closed with its gateway", ctx.channel());
         }
     }
 
@@ -233,7 +358,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             inputClosed = true;
-            closeIfInputEnded();
+            readOn();
         }
         context.fireUserEventTriggered(event);
     }
@@ -245,17 +370,25 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         HttpResponse head = head(answered, reply);
         byte[] bytes = answered.isHead() ? new byte[0] : reply.body();
-        deadline.in(gateway.timeouts().writeStall());
-        ctx.writeAndFlush(new DefaultFullHttpResponse(
-                        head.protocolVersion(),
-                        head.status(),
-                        Unpooled.wrappedBuffer(bytes),
-                        head.headers(),
-                        EmptyHttpHeaders.INSTANCE))
-                .addListener(done -> sent(answered, reply.status(), done.isSuccess()));
+        if (phase == Phase.BODY) {
+            dropBody("the request was answered");
+        }
+        HttpResponseStatus status = reply.status();
+        waitForClient(gateway.timeouts().writeStall());
+        ChannelFuture written = ctx.writeAndFlush(new DefaultFullHttpResponse(
+                head.protocolVersion(),
+                status,
+                Unpooled.wrappedBuffer(bytes),
+                head.headers(),
+                EmptyHttpHeaders.INSTANCE));
+        if (!written.isDone()) {
+            unsentBytes = bytes.length;
+            charge();
+        }
+        written.addListener(done -> sent(answered, status, done.isSuccess()));
     }
 
-    /** Adds the headers that every response has, and returns status and headers. */
+    /** Adds the headers that every response has, and returns status and headers. Thread-safe. */
     HttpResponse head(Exchange answered, Reply reply) {
         boolean keepAlive = answered.requestEnded && !gateway.draining && HttpUtil.isKeepAlive(answered.request());
         answered.keptAlive = keepAlive;
@@ -277,15 +410,17 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Closes the connection if the client reads nothing of the response for too long. Thread-safe. */
     void awaitClient(BooleanSupplier stillWaits) {
         ctx.executor().execute(() -> {
-            if (stillWaits.getAsBoolean()) {
-                deadline.in(gateway.timeouts().writeStall());
+            if (phase == Phase.SERVING && stillWaits.getAsBoolean()) {
+                waitForClient(gateway.timeouts().writeStall());
+                charge();
             }
         });
     }
 
     /** The client reads the response. Called on the event loop. */
     void clientReads() {
-        deadline.clear();
+        waitForNode();
+        charge();
     }
 
     /** Ends a request after the last byte of its response was written or has failed. Thread-safe. */
@@ -300,8 +435,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         ended(answered, success ? Integer.toString(status.code()) : GatewayMetrics.ABORTED);
         if (success && answered.keptAlive && !gateway.draining) {
             phase = Phase.HEAD;
-            deadline.in(gateway.timeouts().keepAlive());
-            readMore();
+            waitForClient(gateway.timeouts().keepAlive());
+            readOn();
+            if (decoder.isPaused()) {
+                // The event loop serves all other sockets before a scheduled task, but not before an ordinary one.
+                ctx.executor().schedule(this::resume, 0, TimeUnit.NANOSECONDS);
+            }
         } else if (success && !answered.requestEnded) {
             linger();
         } else {
@@ -312,34 +451,35 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Waits while the client reads the response. Closing at once would reset the connection before that. */
     private void linger() {
         phase = Phase.LINGER;
-        deadline.in(gateway.timeouts().linger());
+        decoder.discard();
+        waitForClient(gateway.timeouts().linger());
         ChannelFuture closed = ((DuplexChannel) ctx.channel()).shutdownOutput();
-        closed.addListener(done -> readMore());
+        closed.addListener(done -> later(this::resume));
     }
 
     private void ended(Exchange answered, String outcome) {
         exchange = null;
         body = null;
+        unsentBytes = 0;
         gateway.metrics.inFlight.decrement();
         gateway.metrics.requestEnded(
                 answered.endpoint(), answered.request().method(), outcome, answered.elapsedNanos());
     }
 
     private void expired() {
-        Exchange current = exchange;
-        BodyReceiver receiver = body;
-        if (phase == Phase.BODY && current != null && receiver != null) {
-            long millis = gateway.timeouts().bodySilence().toMillis();
-            body = null;
-            current.refuse(new Problem(
+        if (phase == Phase.BODY && body != null) {
+            pace.waits(false, gateway.nanoTime());
+            refuseBody(new Problem(
                     HttpResponseStatus.REQUEST_TIMEOUT,
                     "timeout",
                     "Timeout",
-                    "no byte of the body arrived for " + millis
-                            + " ms. Nothing was changed, so send the request again"));
-            receiver.fail(new IOException("no byte arrived for " + millis + " ms"));
+                    pace.complaint(gateway.timeouts()) + ". Nothing was changed, so send the request again"));
+            return;
+        }
+        log.debug("{} closed, because its time limit in phase {} is over", ctx.channel(), phase);
+        if (phase == Phase.SERVING) {
+            cut();
         } else {
-            log.debug("{} closed, because its time limit in phase {} is over", ctx.channel(), phase);
             ctx.close();
         }
     }
@@ -355,13 +495,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext context) {
         phase = Phase.CLOSED;
         deadline.cancel();
-        BodyReceiver cut = body;
-        if (exchange != null) {
-            exchange.claim(); // the client is gone
-            ended(exchange, GatewayMetrics.ABORTED);
-        }
-        if (cut != null) {
-            cut.fail(new IOException("the client closed the connection"));
+        gateway.budget.close(account);
+        Exchange aborted = exchange;
+        if (aborted != null) {
+            aborted.claim(); // the client is gone
+            dropBody("the client closed the connection");
+            ended(aborted, GatewayMetrics.ABORTED);
+            if (aborted.payer().isEmpty()) {
+                aborted.headers().clear(); // a health check that still runs would keep them outside of the budget
+            }
         }
     }
 

@@ -63,11 +63,11 @@ public final class HttpGateway implements AutoCloseable {
     public static HttpGateway start(
             GatewayOptions options, KeplerCluster cluster, HealthCheck health, Supplier<List<Measure>> measures)
             throws IOException {
-        GatewayContext context = new GatewayContext(options, cluster, health, measures);
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 options.limits().ioThreads(), options.threads(), NioIoHandler.newFactory());
         HttpGateway gateway = null;
         try {
+            GatewayContext context = new GatewayContext(options, cluster, new BatchedHealth(health, loops), measures);
             ChannelGroup connections = new DefaultChannelGroup(loops.next());
             gateway = new HttpGateway(context, loops, connections, listen(context, loops, connections));
             log.info(
@@ -97,6 +97,7 @@ public final class HttpGateway implements AutoCloseable {
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
+                .handler(new AcceptLimit(options.limits().connections()))
                 .childHandler(new ConnectionInitializer(context, connections))
                 .bind(options.bindHost(), options.port())
                 .awaitUninterruptibly();

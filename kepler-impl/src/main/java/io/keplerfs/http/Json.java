@@ -198,6 +198,13 @@ final class Json {
         return json;
     }
 
+    static JsonObject liveness(NodeHealth health) {
+        JsonObject json = new JsonObject();
+        json.addProperty("live", health.live());
+        json.addProperty("reason", health.reason());
+        return json;
+    }
+
     static JsonObject health(NodeHealth health) {
         JsonObject json = new JsonObject();
         json.addProperty("live", health.live());

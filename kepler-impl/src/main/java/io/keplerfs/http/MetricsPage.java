@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /metrics} in the Prometheus text format 0.0.4. No metric is per file, so the page stays small. */
@@ -28,12 +29,14 @@ final class MetricsPage {
     }
 
     void serve(Exchange exchange) {
-        exchange.answerAfter(STATUS_TIMEOUT, () -> page(null, null));
+        Future<?> tooLate = exchange.answerAfter(STATUS_TIMEOUT, () -> page(null, null));
         CompletableFuture<ClusterStatus> cluster = status.get();
         exchange.then(
                 gateway.health.health(true),
-                health -> cluster.whenComplete(
-                        (now, failure) -> exchange.attempt(() -> exchange.answer(page(now, health)))));
+                health -> cluster.whenComplete((now, failure) -> {
+                    tooLate.cancel(false);
+                    exchange.attempt(() -> exchange.answer(page(now, health)));
+                }));
     }
 
     private Reply page(@Nullable ClusterStatus now, @Nullable NodeHealth health) {
@@ -68,10 +71,12 @@ final class MetricsPage {
         text.single("kepler_http_received_bytes_total", "counter", "bytes read from clients", metrics.bytesIn.sum());
         text.single("kepler_http_sent_bytes_total", "counter", "bytes written to clients", metrics.bytesOut.sum());
         text.single(
-                "kepler_http_refused_connections_total",
+                "kepler_http_evicted_connections_total",
                 "counter",
-                "connections over the limit",
-                metrics.refusedConnections.sum());
+                "connections closed to make room",
+                metrics.evictedConnections.sum());
+        text.single(
+                "kepler_http_memory_bytes", "gauge", "memory that connections count for", gateway.budget.usedBytes());
         text.single(
                 "kepler_http_busy_workers",
                 "gauge",

@@ -10,10 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs blocking work, such as large uploads and downloads, on a limited number of threads with a limited queue. Work that mostly
- * waits for a slow client does not count, but has a place of the queue.
- */
+/** Runs work that waits for a disk or for other nodes on a limited number of threads. No work may wait for a client. */
 final class WorkerPool {
     /** Threads end after this time without work, so that an idle gateway has none. */
     private static final Duration IDLE = Duration.ofSeconds(30);
@@ -34,7 +31,10 @@ final class WorkerPool {
     /** Runs the work on a worker. Refuses it if too much other work waits. */
     void run(Runnable work) throws RefusedRequestException {
         if (pool.isShutdown() || !places.tryAcquire()) {
-            throw new RefusedRequestException(busy(pool.getQueue().size() + " more wait"));
+            throw new RefusedRequestException(Problem.unavailable(
+                    "all " + pool.getMaximumPoolSize() + " workers of this node are busy, and "
+                            + pool.getQueue().size() + " more calls wait. Nothing was changed, so try again",
+                    1));
         }
         goOn(() -> {
             try {
@@ -45,16 +45,8 @@ final class WorkerPool {
         });
     }
 
-    /** @param wait how much is waiting, or how long */
-    Problem busy(String wait) {
-        return Problem.unavailable(
-                "all " + pool.getMaximumPoolSize() + " transfers of this node are busy. " + wait
-                        + ". Nothing was changed, so try again",
-                1);
-    }
-
     /**
-     * Runs the next part of work that {@link #run} has accepted before, and that has given its worker back meanwhile.
+     * Runs the next step of a transfer. Each transfer has one step at a time, so the {@link ConnectionBudget} limits these.
      *
      * @throws RejectedExecutionException if the gateway has closed
      */
@@ -62,17 +54,9 @@ final class WorkerPool {
         pool.execute(work);
     }
 
-    /** Work of a worker has a slow client, so there is one more worker until {@link #slowWorkEnded}. */
-    synchronized void slowWorkFound() {
-        int more = pool.getMaximumPoolSize() + 1;
-        pool.setMaximumPoolSize(more);
-        pool.setCorePoolSize(more);
-    }
-
-    synchronized void slowWorkEnded() {
-        int fewer = pool.getMaximumPoolSize() - 1;
-        pool.setCorePoolSize(fewer);
-        pool.setMaximumPoolSize(fewer);
+    /** Whether work waits for a thread. */
+    boolean isAwaited() {
+        return !pool.getQueue().isEmpty();
     }
 
     int running() {

@@ -2,11 +2,11 @@
  * Serves the HTTP API of docs/http.md with Netty, for any {@link io.keplerfs.KeplerCluster}.
  *
  * <p>Event loops read requests and write responses, and never block. Large uploads and downloads wait for other nodes, so they
- * run on the {@link WorkerPool}.
+ * run on the {@link WorkerPool}. No thread waits for a client. The {@link ConnectionBudget} limits the memory of all connections.
  *
  * <pre>
  * start:     HttpGateway → ConnectionInitializer (Netty pipeline of each connection)
- * request:   ByteMeter → HTTP decoder → HttpConnection → Dispatcher → RequestTarget (endpoint, names, parameters)
+ * request:   ByteMeter → RequestDecoder → HttpConnection → Dispatcher → RequestTarget (endpoint, names, parameters)
  *            → BodyReceiver (CollectedBody, DiscardedBody, or BodyPipe to a worker)
  * operation: Dispatcher → FileUpload, FileDownload, KeysRoute, RepairRoutes, ... → KeplerCluster
  * response:  Exchange.answer → Reply → HttpConnection → HTTP encoder (large files: BodyWriter on a worker)

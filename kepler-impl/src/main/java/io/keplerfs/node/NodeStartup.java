@@ -76,6 +76,8 @@ final class NodeStartup {
     private static final int MAX_BLOCKING = 96;
     /** Uploads and reads may each fill an eighth of the heap with chunks. */
     private static final int HEAP_SHARE = 8;
+    /** A listing may hold 16 MiB, and all of them an eighth of the heap. */
+    private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
     /** Small reads that are on their way at the same time. Half of what another node accepts. */
     private static final int SMALL_READS = 128;
 
@@ -258,6 +260,9 @@ final class NodeStartup {
                 new AsyncSemaphore(
                         SMALL_READS,
                         "too many reads run on this node, or the nodes that have the content are too slow"),
+                new AsyncSemaphore(
+                        (int) Math.min(64, Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_PER_LISTING)),
+                        "too many listings run on this node, or other nodes are too slow"),
                 retention.upload(),
                 options.conflictRetention(),
                 TombstoneSweep.AGE);

@@ -178,6 +178,13 @@ final class StatusService implements ClusterStatusSource, HealthCheck {
         redundancy.announceStop();
     }
 
+    @Override
+    public CompletableFuture<NodeHealth> liveness() {
+        return store.failed()
+                .map(cause -> notReady(false, "the disk failed: " + cause + ". Repair it and restart the node"))
+                .orElseGet(() -> notReady(true, "the node runs, and its disk has not failed"));
+    }
+
     /**
      * Health of this node.
      *
@@ -187,9 +194,8 @@ final class StatusService implements ClusterStatusSource, HealthCheck {
      */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        Optional<String> broken = store.failed();
-        if (broken.isPresent()) {
-            return notReady(false, "the disk failed: " + broken.get() + ". Repair it and restart the node");
+        if (store.failed().isPresent()) {
+            return liveness();
         }
         if (disk.isDown()) {
             return notReady(

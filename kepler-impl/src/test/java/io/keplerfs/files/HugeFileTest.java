@@ -133,6 +133,7 @@ class HugeFileTest {
                 new ChunkBufferPool(CHUNK, 8, VirtualNode.TEMPORARY),
                 small.readPermits(),
                 small.smallReads(),
+                small.listings(),
                 small.longestUpload(),
                 small.conflictRetention(),
                 small.tombstoneRetention());

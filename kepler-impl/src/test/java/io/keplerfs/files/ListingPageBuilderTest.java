@@ -81,6 +81,20 @@ class ListingPageBuilderTest {
     }
 
     @Test
+    void aPageOfLongKeysEndsEarlyAndTheNextOneGoesOn() {
+        TreeSet<String> keys = new TreeSet<>();
+        for (int i = 1000; i < 1300; i++) {
+            keys.add(i + "x".repeat(1020));
+        }
+
+        ListPage first = page(keys, ListOptions.prefix(""));
+
+        assertThat(first.files()).hasSize(256);
+        ListOptions rest = ListOptions.prefix("").withAfter(first.next().orElseThrow());
+        assertThat(page(keys, rest).files()).hasSize(44);
+    }
+
+    @Test
     void theLastPageHasNoNext() {
         TreeSet<String> keys = new TreeSet<>(List.of("a", "b"));
 

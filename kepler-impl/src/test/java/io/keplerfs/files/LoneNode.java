@@ -45,6 +45,7 @@ final class LoneNode {
                         new ChunkBufferPool(VirtualNode.CHUNK, 1, VirtualNode.TEMPORARY),
                         new Semaphore(1),
                         new AsyncSemaphore(1, "too many reads"),
+                        new AsyncSemaphore(2, "too many listings"),
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
                         VirtualCluster.DAY),

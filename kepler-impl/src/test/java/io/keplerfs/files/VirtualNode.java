@@ -160,6 +160,7 @@ final class VirtualNode {
                             new ChunkBufferPool(CHUNK, 64, TEMPORARY),
                             new Semaphore(64),
                             new AsyncSemaphore(64, "too many reads"),
+                            new AsyncSemaphore(2, "too many listings"),
                             commitsWhenever
                                     ? Duration.ofDays(10_000)
                                     : world.ages().upload(),

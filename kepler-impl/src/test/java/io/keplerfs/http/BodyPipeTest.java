@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class BodyPipeTest {
     private final AtomicInteger roomAgain = new AtomicInteger();
-    private final BodyPipe pipe = new BodyPipe(4096, roomAgain::incrementAndGet, () -> {});
+    private final BodyPipe pipe = new BodyPipe(() -> 4096, roomAgain::incrementAndGet, Runnable::run);
 
     @Test
     void bytesComeOutAsTheyWentIn() throws IOException {
@@ -72,15 +72,19 @@ class BodyPipeTest {
     }
 
     @Test
-    void anAbandonedPipeDropsWhatComesAndLetsTheConnectionGoOn() {
-        ByteBuf bytes = Unpooled.buffer().writeZero(5000);
-        pipe.accept(bytes);
-        pipe.abandon();
+    void aReaderIsWokenOnceByBytesAndByAFailure() throws IOException {
+        AtomicInteger woken = new AtomicInteger();
+        pipe.whenReadable(woken::incrementAndGet);
+        assertThat(woken).hasValue(0);
+        give(new byte[1]);
+        give(new byte[1]);
+        assertThat(woken).hasValue(1);
 
-        assertThat(bytes.refCnt()).isEqualTo(1);
-        assertThat(roomAgain).hasValue(1);
-        give(new byte[5000]);
-        assertThat(pipe.full()).isFalse();
+        pipe.readNBytes(2);
+        pipe.whenReadable(woken::incrementAndGet);
+        assertThat(woken).hasValue(1);
+        pipe.fail(new IOException("gone"));
+        assertThat(woken).hasValue(2);
     }
 
     private void give(byte[] bytes) {

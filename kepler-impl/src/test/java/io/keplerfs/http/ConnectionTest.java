@@ -291,25 +291,6 @@ class ConnectionTest {
     }
 
     @Test
-    void connectionsOverTheLimitAreRefused() throws Exception {
-        Raw[] held = new Raw[20];
-        for (int i = 0; i < held.length; i++) {
-            held[i] = http.raw();
-            held[i].say("GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n");
-            held[i].answer();
-        }
-        try (Raw tooMany = http.raw()) {
-            assertThat(tooMany.rest())
-                    .startsWith("HTTP/1.1 503 ")
-                    .contains("application/problem+json", "Retry-After: 1", "too many connections");
-        }
-        for (Raw raw : held) {
-            raw.close();
-        }
-        await().ignoreExceptions().until(() -> http.get("/health/live").status() == 200);
-    }
-
-    @Test
     void aClientMayCloseItsHalfAfterTheRequest() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         http.bucket.writing = content -> {

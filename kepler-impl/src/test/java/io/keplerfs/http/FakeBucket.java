@@ -95,7 +95,12 @@ final class FakeBucket implements Bucket {
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options) {
-        return cluster.answer(() -> put(key, content, options));
+        return CompletableFuture.supplyAsync(() -> cluster.answer(() -> put(key, content, options)), task -> {
+                    Thread reader = new Thread(task, "fake-put");
+                    reader.setDaemon(true);
+                    reader.start();
+                })
+                .thenCompose(answer -> answer);
     }
 
     @Override

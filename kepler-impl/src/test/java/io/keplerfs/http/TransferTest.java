@@ -292,31 +292,6 @@ class TransferTest {
     }
 
     @Test
-    void busyWorkersAreAnsweredWith503BeforeTheBodyIsRead() throws Exception {
-        CountDownLatch go = new CountDownLatch(1);
-        http.bucket.writing = content -> {
-            awaitLatch(go);
-            return content.readAllBytes();
-        };
-        String head = " HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n";
-        try (Raw one = http.raw();
-                Raw two = http.raw();
-                Raw three = http.raw()) {
-            one.say("PUT /v1/files/box/1" + head + "\r\n");
-            two.say("PUT /v1/files/box/2" + head + "Expect: 100-continue\r\n\r\n");
-            assertThat(two.head()).startsWith("HTTP/1.1 100 ");
-            await().until(() -> http.get("/metrics").text().contains("kepler_http_busy_workers 2\n"));
-
-            three.say("PUT /v1/files/box/3" + head + "Expect: 100-continue\r\n\r\n");
-
-            assertThat(three.answer()).startsWith("HTTP/1.1 503 ").contains("Retry-After: 1", "connection: close");
-            go.countDown();
-            one.say(new byte[100_000]);
-            assertThat(one.answer()).startsWith("HTTP/1.1 200 ");
-        }
-    }
-
-    @Test
     void moreSlowUploadsThanWorkersHoldUpNoOtherOne() throws IOException {
         restartWithWorkers(2);
         List<Raw> slow = new ArrayList<>();
@@ -332,30 +307,6 @@ class TransferTest {
             assertThat(raw.say(new byte[50_000]).answer()).startsWith("HTTP/1.1 200 ");
             raw.close();
         }
-    }
-
-    @Test
-    void anUploadWaitsForAWorkerNoLongerThanItsClientWants() throws IOException {
-        restartWithWorkers(1);
-        CountDownLatch go = new CountDownLatch(1);
-        http.bucket.writing = content -> {
-            awaitLatch(go);
-            return content.readAllBytes();
-        };
-        try (Raw busy = http.raw()) {
-            busy.say("PUT /v1/files/box/1 HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n\r\n");
-            await().until(() -> http.get("/metrics").text().contains("kepler_http_busy_workers 1\n"));
-
-            Answer answer = http.send(http.to("/v1/files/box/2")
-                    .header("X-Kepler-Timeout-Millis", "100")
-                    .put(GatewayFixture.body(new byte[100_000])));
-
-            assertThat(answer.status()).isEqualTo(503);
-            assertThat(answer.detail()).contains("Waited for 100 ms");
-            go.countDown();
-            assertThat(busy.say(new byte[100_000]).answer()).startsWith("HTTP/1.1 200 ");
-        }
-        assertThat(http.bucket.files).doesNotContainKey("2");
     }
 
     @Test

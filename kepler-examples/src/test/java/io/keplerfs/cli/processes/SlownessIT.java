@@ -110,7 +110,7 @@ class SlownessIT {
                 "PUT /v1/files/" + BUCKET + "/stalled%d HTTP/1.1\r\nHost: x\r\nContent-Length: " + BIG_BYTES,
                 new byte[100_000]);
         await().atMost(Daemons.PATIENCE)
-                .until(() -> http.text(daemons.a(), "/metrics").contains("kepler_http_busy_workers 100\n"));
+                .until(() -> http.text(daemons.a(), "/metrics").contains("kepler_http_requests_in_flight 101\n"));
 
         long before = System.nanoTime();
         http.putSeeded(daemons.a(), BUCKET, "beside", 4, BIG_BYTES);

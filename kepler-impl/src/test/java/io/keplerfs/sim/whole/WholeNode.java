@@ -132,6 +132,7 @@ final class WholeNode {
                 new ChunkBufferPool(CHUNK, BUFFERS, Path.of(System.getProperty("java.io.tmpdir"))),
                 new Semaphore(BUFFERS),
                 new AsyncSemaphore(BUFFERS, "too many reads"),
+                new AsyncSemaphore(2, "too many listings"),
                 WholeSimulation.AGES.upload(),
                 world.conflictsKept(),
                 TombstoneSweep.AGE);

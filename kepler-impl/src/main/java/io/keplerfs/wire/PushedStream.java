@@ -1,0 +1,55 @@
+package io.keplerfs.wire;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream that tells when its bytes have arrived, so that its reader needs no thread while it waits. A reader that knows only
+ * {@link InputStream} blocks as usual. For one reader at a time.
+ */
+public abstract class PushedStream extends InputStream {
+    /** Takes up to so many bytes without waiting. The buffer has an array. It is empty if no byte is there, and null at the end. */
+    public abstract @Nullable ByteBuffer poll(int mostBytes) throws IOException;
+
+    /** Runs the reader once, when there are bytes or the stream has ended or failed. Its thread may wait for a disk. */
+    public abstract void whenReadable(Runnable reader);
+
+    @Override
+    public final int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public final int read(byte[] target, int offset, int length) throws IOException {
+        Objects.checkFromIndexSize(offset, length, target.length);
+        if (length == 0) {
+            return 0;
+        }
+        for (ByteBuffer bytes = poll(length); bytes != null; bytes = poll(length)) {
+            int count = bytes.remaining();
+            if (count > 0) {
+                bytes.get(target, offset, count);
+                return count;
+            }
+            awaitReadable();
+        }
+        return -1;
+    }
+
+    private void awaitReadable() throws InterruptedIOException {
+        CountDownLatch readable = new CountDownLatch(1);
+        whenReadable(readable::countDown);
+        try {
+            readable.await();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the next bytes of a stream");
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.keplerfs.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.NodeHealth;
+import io.keplerfs.PutOptions;
+import io.keplerfs.http.GatewayFixture.Raw;
+import io.keplerfs.http.GatewayLimits.Timeouts;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests each limit that keeps one client from stopping others. {@code SiegeIT} attacks a real process. */
+class BoundsTest {
+    private static final String LIVE = "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    private static final Timeouts TIMEOUTS = Timeouts.defaults().withDrain(Duration.ZERO);
+    private static final GatewayLimits LIMITS = GatewayLimits.defaults().withTimeouts(TIMEOUTS);
+    private static final Duration PATIENCE = Duration.ofSeconds(25);
+
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable next : opened) {
+            next.close();
+        }
+    }
+
+    @Test
+    void idleConnectionsMakeRoomForNewOnes() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withConnections(20)));
+        Raw oldest = keep(http.raw());
+        assertThat(oldest.say(LIVE).answer()).startsWith("HTTP/1.1 200 ");
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(keep(http.raw()).say(LIVE).answer()).startsWith("HTTP/1.1 200 ");
+        }
+
+        assertThat(oldest.rest()).isEmpty();
+    }
+
+    @Test
+    void aHeadOfManyTinyFieldsCountsForItsObjects() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withMemory(1 << 20)));
+
+        keep(http.raw()).say("GET / HTTP/1.1\r\n" + "a:\r\n".repeat(5000));
+
+        awaitEviction(http);
+    }
+
+    @Test
+    void stalledReadersMakeRoomForANewOne() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withMemory(2 << 20)));
+        http.bucket.put("large", new byte[20 << 20]);
+        List<String> heads = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            heads.add(keep(http.raw())
+                    .say("GET /v1/files/box/large HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                    .head());
+        }
+        assertThat(heads).allMatch(head -> head.startsWith("HTTP/1.1 200 ") || head.contains("Retry-After: 1"));
+
+        await().atMost(PATIENCE).until(() -> http.get("/v1/files/box/large").body().length == 20 << 20);
+        awaitEviction(http);
+    }
+
+    @Test
+    void aListingThatNobodyReadsCounts() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withMemory(2 << 20)));
+        PutOptions heavy = PutOptions.defaults().withMetadata(Map.of("m", "\1".repeat(4000)));
+        for (int i = 0; i < 500; i++) {
+            http.bucket.put("k" + i, new byte[0], heavy);
+        }
+
+        keep(http.raw()).say("GET /v1/files/box HTTP/1.1\r\nHost: localhost\r\n\r\n");
+
+        awaitEviction(http);
+    }
+
+    @Test
+    void aBodyThatDripsEndsWith408() throws IOException {
+        GatewayFixture http =
+                keep(new GatewayFixture(LIMITS.withTimeouts(TIMEOUTS.withBodyGrace(Duration.ofMillis(300)))));
+        Raw raw = keep(http.raw())
+                .say("PUT /v1/files/box/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 999999\r\n\r\n");
+
+        await().atMost(PATIENCE)
+                .until(() -> raw.say("x").socket().getInputStream().available() > 0);
+
+        assertThat(raw.answer()).startsWith("HTTP/1.1 408 ").contains("1024 bytes per second");
+    }
+
+    @Test
+    void eachKibibyteEarnsASecondAndASlowClusterCostsNone() {
+        BodyPace pace = new BodyPace();
+        pace.waits(true, 0);
+        pace.received(50 << 10, TimeUnit.SECONDS.toNanos(10));
+        pace.waits(true, TimeUnit.HOURS.toNanos(1));
+
+        assertThat(pace.timeLeft(TIMEOUTS)).hasSeconds(40);
+    }
+
+    @Test
+    void aHeadThatBeginsBehindAnotherRequestGetsNoIdleTime() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withTimeouts(TIMEOUTS.withHead(Duration.ofSeconds(1)))));
+
+        assertThat(keep(http.raw()).say(LIVE + "GET /hea").rest()).containsOnlyOnce("HTTP/1.1 ");
+    }
+
+    @Test
+    void pipelinedRequestsWaitUnparsed() {
+        EmbeddedChannel channel = new EmbeddedChannel();
+        channel.pipeline()
+                .addLast(new RequestDecoder(() -> channel.inboundMessages().isEmpty()));
+
+        channel.writeInbound(Unpooled.copiedBuffer(LIVE.repeat(2000), StandardCharsets.US_ASCII));
+
+        assertThat(channel.inboundMessages()).as("one head and its end").hasSize(2);
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void theListenerPausesWhileTooManySocketsAreOpen() {
+        EmbeddedChannel listener = new EmbeddedChannel(new AcceptLimit(1));
+        List<EmbeddedChannel> accepted = Stream.generate(EmbeddedChannel::new)
+                .limit(1 + AcceptLimit.SPARE)
+                .toList();
+        accepted.forEach(listener::writeInbound);
+        assertThat(listener.config().isAutoRead()).isFalse();
+
+        accepted.get(0).close();
+        listener.runPendingTasks();
+
+        assertThat(listener.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void healthRequestsShareACheckThatBeginsAfterThem() {
+        EmbeddedChannel clock = new EmbeddedChannel();
+        clock.freezeTime();
+        AtomicInteger checks = new AtomicInteger();
+        HealthCheck health =
+                new BatchedHealth(redundant -> healthy("check " + checks.incrementAndGet()), clock.eventLoop());
+        List<CompletableFuture<NodeHealth>> answers = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            answers.add(health.health(true));
+            clock.runPendingTasks();
+        }
+        assertThat(checks).hasValue(1);
+
+        clock.advanceTimeBy(BatchedHealth.PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+        clock.runScheduledPendingTasks();
+        clock.runPendingTasks();
+
+        assertThat(answers.subList(1, 100))
+                .allMatch(answer -> answer.isDone() && answer.join().reason().equals("check 2"));
+    }
+
+    @Test
+    void livenessWaitsForNoMember() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS));
+        HealthCheck silentMembers = new HealthCheck() {
+            @Override
+            public CompletableFuture<NodeHealth> health(boolean withRedundant) {
+                return new CompletableFuture<>();
+            }
+
+            @Override
+            public CompletableFuture<NodeHealth> liveness() {
+                return healthy("");
+            }
+        };
+        HttpGateway gateway = keep(HttpGateway.start(http.options(0, LIMITS), http.cluster, silentMembers, List::of));
+
+        assertThat(keep(new Raw(new Socket("127.0.0.1", gateway.port())))
+                        .say(LIVE)
+                        .answer())
+                .startsWith("HTTP/1.1 200 ");
+    }
+
+    private static CompletableFuture<NodeHealth> healthy(String reason) {
+        return CompletableFuture.completedFuture(new NodeHealth(true, true, 1, true, reason));
+    }
+
+    private static void awaitEviction(GatewayFixture http) {
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(() ->
+                        assertThat(http.get("/metrics").text()).containsPattern("evicted_connections_total [1-9]"));
+    }
+
+    private <T extends AutoCloseable> T keep(T resource) {
+        opened.add(0, resource);
+        return resource;
+    }
+}
