@@ -83,7 +83,7 @@ final class BackupWriter {
         }
         try {
             // Private before it has content, because it will hold the cluster secrets.
-            PrivateFile.create(unfinished);
+            PrivateFiles.create(unfinished);
             copyTo(unfinished);
             mark(unfinished);
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {

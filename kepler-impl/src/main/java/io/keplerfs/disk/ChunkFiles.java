@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -272,7 +271,7 @@ final class ChunkFiles {
         Path aside = directory.quarantine().resolve(id.toString());
         Path why = Path.of(aside + REASON);
         try {
-            Files.writeString(why, reason + "\n", StandardCharsets.UTF_8);
+            PrivateFiles.write(why, reason + "\n");
             Files.setLastModifiedTime(why, FileTime.fromMillis(nowMillis));
         } catch (IOException unwritten) {
             log.warn("the reason ({}) could not be written to {}: {}", reason, why, unwritten.toString());

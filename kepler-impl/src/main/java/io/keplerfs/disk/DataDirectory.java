@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * node.json            see {@link NodeFile}
  * lock                 see {@link DirectoryLock}
+ * admin.key            see {@link io.keplerfs.access.AdminKey}; only while a node without a cluster secret runs
  * meta.db (-wal -shm)  see {@link Schema}
  * manifests/           see {@link ManifestJournal}
  * chunks/ab/cd/sha     the bytes of one chunk, nothing else; sha is 64 hexadecimal digits and begins with abcd
@@ -82,6 +83,7 @@ final class DataDirectory implements Closeable {
             try {
                 DataDirectory directory = identify(root, lock, options, disk);
                 directory.createParts(disk);
+                ModeCorrection.run(root);
                 claimed = true;
                 return directory;
             } finally {
@@ -195,6 +197,9 @@ final class DataDirectory implements Closeable {
 
     /** Gives node.json of a new directory its final name. Everything else in the directory must be durable by then. */
     void publish(Disk disk) throws IOException {
+        for (Path library : filesIn(temporary())) {
+            PrivateFiles.restrict(library); // SQLite has unpacked it with the modes of the umask
+        }
         if (isNew) {
             NodeFile.publish(root, disk);
         }

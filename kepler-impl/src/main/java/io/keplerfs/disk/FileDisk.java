@@ -24,8 +24,7 @@ record FileDisk(boolean fsync) implements Disk {
 
     @Override
     public Output create(Path file) throws IOException {
-        FileChannel channel = FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);
+        FileChannel channel = PrivateFiles.open(file, StandardOpenOption.TRUNCATE_EXISTING);
         return new ChannelOutput(channel, fsync);
     }
 
@@ -37,8 +36,7 @@ record FileDisk(boolean fsync) implements Disk {
     @Override
     public void createDirectory(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            // Unlike createDirectory this does not fail if another worker has just created it.
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
         }
     }
 

@@ -83,7 +83,7 @@ final class MetadataDatabase {
         try {
             unpackDriver(directory.temporary());
             // SQLite gives its log the same permissions as the database.
-            PrivateFile.create(directory.database());
+            PrivateFiles.create(directory.database());
             SqlConnection writing = connect(directory.database(), WRITER_CACHE_KIB);
             opened.add(writing);
             // FULL fsyncs the log at every commit. NORMAL would lose the last commits in a power cut.

@@ -17,17 +17,21 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
+import io.keplerfs.spi.Keyring;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -168,5 +172,37 @@ class OldClusterTest {
         try (Lease lease = Lease.acquire(reports, "lock", patient)) {
             assertThat(lease.token()).isEqualTo(2);
         }
+    }
+
+    @Test
+    void theDirectoriesAreClosedToOtherUsersAfterwards() throws IOException {
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .untilAsserted(() -> reports(nodes.get(0)).put("new", content(40, 300_000)));
+        closeNodes();
+
+        for (KeplerNode node : nodes) {
+            try (Stream<Path> all = Files.walk(parent.resolve("data").resolve(node.label()))) {
+                assertThat(all.toList())
+                        .hasSizeGreaterThan(20)
+                        .allSatisfy(
+                                path -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                                        .as("%s", path)
+                                        .isEqualTo(Files.isDirectory(path) ? "rwx------" : "rw-------"));
+            }
+        }
+    }
+
+    @Test
+    void aNewNodeJoinsAlthoughTheSecretIsWeak() throws Exception {
+        for (KeplerNode node : nodes) {
+            NodeAdmin.of(node).keys().use(Keyring.fingerprint("the first secret"));
+        }
+        nodes.add(KeplerNode.start(KeplerOptions.local("d", parent.resolve("d"))
+                .clusterSecret("the first secret")
+                .seeds("127.0.0.1:" + nodes.get(0).address().gossipPort())
+                .build()));
+
+        assertThat(nodes.get(3).awaitReady(TIMEOUT)).isTrue();
     }
 }
