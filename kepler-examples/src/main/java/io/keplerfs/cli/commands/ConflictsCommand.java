@@ -13,6 +13,7 @@ import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -138,7 +139,7 @@ public final class ConflictsCommand extends ClientCommand {
                 Amounts.bytes(loser.sizeBytes()),
                 loser.version(),
                 conflict.winner().orElse(VersionId.NONE),
-                loser.key());
+                Visible.name(loser.key()));
     }
 
     private static JsonObject asJson(Conflict conflict) {

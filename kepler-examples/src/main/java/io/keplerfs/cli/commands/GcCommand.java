@@ -8,6 +8,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.util.Locale;
@@ -66,7 +67,7 @@ public final class GcCommand extends ClientCommand {
             for (ChunkReport.Need need : copy.references()) {
                 text.append(String.format(
                         "%n    %-7s since %s  upload %s  %s/%s",
-                        word(need.state()), need.since(), need.upload(), need.bucket(), need.key()));
+                        word(need.state()), need.since(), need.upload(), need.bucket(), Visible.name(need.key())));
             }
         }
         return text.toString();

@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import java.io.IOException;
@@ -105,7 +106,7 @@ public final class LockCommand extends ClientCommand {
         AtomicBoolean lost = new AtomicBoolean();
         lease.keepRenewing(renewals, failure -> {
             lost.set(true);
-            environment().err().println("lock lost, stopping the command: " + failure.getMessage());
+            environment().err().println(Visible.text("lock lost, stopping the command: " + failure.getMessage()));
             process.destroy();
         });
         try {

@@ -11,6 +11,7 @@ import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
 import java.io.IOException;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -71,18 +72,13 @@ public final class LsCommand extends ClientCommand {
             ListOptions options = next.get();
             ListPage page = cluster.bucket(path.bucket()).listPage(options);
             for (String prefix : page.commonPrefixes()) {
-                output.result(() -> shown(folder(prefix)), () -> JsonShapes.prefix(path.bucket(), prefix));
+                output.result(() -> Visible.name(folder(prefix)), () -> JsonShapes.prefix(path.bucket(), prefix));
             }
             for (FileInfo file : page.files()) {
-                output.result(() -> shown(line(file)), () -> JsonShapes.file(file));
+                output.result(() -> Visible.name(line(file)), () -> JsonShapes.file(file));
             }
             next = page.next().map(options::withAfter);
         }
-    }
-
-    /** A key may hold control characters, which could change what a terminal shows. Scripts get them as they are. */
-    private String shown(String line) {
-        return environment().terminal() ? line.replaceAll("\\p{Cntrl}", "?") : line;
     }
 
     private String folder(String prefix) {

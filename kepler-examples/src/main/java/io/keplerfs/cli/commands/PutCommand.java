@@ -11,6 +11,7 @@ import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Progress;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -146,8 +147,8 @@ public final class PutCommand extends ClientCommand {
                                 ? ""
                                 : ", " + receipt.pending().size() + " to follow"))
                 .orElse("");
-        return stored.bucket() + "/" + stored.key() + "  " + Amounts.bytes(stored.sizeBytes()) + copies + "  etag "
-                + stored.etag();
+        return stored.bucket() + "/" + Visible.name(stored.key()) + "  " + Amounts.bytes(stored.sizeBytes()) + copies
+                + "  etag " + stored.etag();
     }
 
     private FilePath target() {

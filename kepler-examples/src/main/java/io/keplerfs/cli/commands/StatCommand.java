@@ -13,6 +13,7 @@ import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -54,9 +55,9 @@ public final class StatCommand extends ClientCommand {
     private static String text(FileInfo file, List<Member> owners) {
         String metadata = file.metadata().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .map(pair -> "\nmeta      " + pair.getKey() + "=" + pair.getValue())
+                .map(pair -> "\nmeta      " + Visible.name(pair.getKey() + "=" + pair.getValue()))
                 .collect(Collectors.joining());
-        return "file      " + file.bucket() + "/" + file.key()
+        return "file      " + file.bucket() + "/" + Visible.name(file.key())
                 + "\nsize      " + file.sizeBytes() + " bytes (" + Amounts.bytes(file.sizeBytes()) + ")"
                 + "\netag      " + file.etag()
                 + "\ntype      " + file.contentType()

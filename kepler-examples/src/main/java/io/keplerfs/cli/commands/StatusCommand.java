@@ -14,6 +14,7 @@ import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
@@ -83,7 +84,7 @@ public final class StatusCommand extends ClientCommand {
                 reason = String.valueOf(starting.getMessage());
             }
             if (!reason.equals(told)) {
-                environment().err().println("waiting: " + reason);
+                environment().err().println(Visible.text("waiting: " + reason));
                 told = reason;
             }
             pause();

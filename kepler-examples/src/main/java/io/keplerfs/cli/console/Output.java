@@ -37,7 +37,7 @@ public final class Output {
     /** Prints one result as text or JSON, and flushes it for readers of a pipe. */
     public void result(Supplier<String> text, Supplier<? extends JsonElement> object) {
         if (!ended) {
-            environment.out().println(json ? GSON.toJson(object.get()) : text.get());
+            environment.out().println(Visible.text(json ? GSON.toJson(object.get()) : text.get()));
             environment.out().flush();
         }
     }
@@ -45,14 +45,14 @@ public final class Output {
     /** Prints a note for people to stderr, unless --quiet or --json is set. */
     public void note(String line) {
         if (!quiet && !json && !ended) {
-            environment.err().println(line);
+            environment.err().println(Visible.text(line));
         }
     }
 
     /** Prints a line for people to stdout, unless --json is set. */
     public void line(String line) {
         if (!json && !ended) {
-            environment.out().println(line);
+            environment.out().println(Visible.text(line));
             environment.out().flush();
         }
     }
@@ -67,8 +67,8 @@ public final class Output {
         if (json || quiet) {
             return Progress.NONE;
         } else if (environment.terminal()) {
-            return new BarProgress(task, totalBytes, environment.err(), environment.variables());
+            return new BarProgress(Visible.name(task), totalBytes, environment.err(), environment.variables());
         }
-        return new LineProgress(task, totalBytes, environment.err()::println, System::nanoTime);
+        return new LineProgress(Visible.name(task), totalBytes, environment.err()::println, System::nanoTime);
     }
 }

@@ -2,6 +2,9 @@ package io.keplerfs.cli.console;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Aligns rows of text in columns. Numbers are aligned to the right. */
 public final class Table {
@@ -17,28 +20,23 @@ public final class Table {
             throw new IllegalArgumentException("the row has " + cells.length + " cells, the header "
                     + rows.get(0).size());
         }
-        rows.add(List.of(cells));
+        rows.add(Stream.of(cells).map(Visible::name).toList());
         return this;
     }
 
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder();
-        for (List<String> row : rows) {
-            StringBuilder line = new StringBuilder();
-            for (int column = 0; column < row.size(); column++) {
-                line.append(column == 0 ? "" : "  ").append(aligned(row.get(column), column));
-            }
-            text.append(text.isEmpty() ? "" : "\n").append(line.toString().stripTrailing());
-        }
-        return text.toString();
+        String format =
+                IntStream.range(0, rows.get(0).size()).mapToObj(this::format).collect(Collectors.joining("  "));
+        return rows.stream()
+                .map(row -> String.format(format, row.toArray()).stripTrailing())
+                .collect(Collectors.joining("\n"));
     }
 
-    private String aligned(String cell, int column) {
+    private String format(int column) {
         int width =
                 rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
-        String padding = " ".repeat(width - cell.length());
-        return isNumeric(column) ? padding + cell : cell + padding;
+        return width == 0 ? "%s" : (isNumeric(column) ? "%" : "%-") + width + "s";
     }
 
     private boolean isNumeric(int column) {

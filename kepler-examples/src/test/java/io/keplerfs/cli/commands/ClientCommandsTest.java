@@ -248,11 +248,11 @@ class ClientCommandsTest {
     }
 
     @Test
-    void lsHidesControlCharactersFromATerminalOnly() {
-        putHello("docs/a\u001b[31m");
+    void lsShowsControlCharactersAsEscapes() {
+        putHello("docs/a\u001b[31m\nb");
 
-        assertThat(terminal.run("ls", "docs").lines()).containsExactly("a\u001b[31m");
-        assertThat(terminal.watched().run("ls", "docs").lines()).containsExactly("a?[31m");
+        assertThat(terminal.run("ls", "docs").lines()).containsExactly("a\\u001b[31m\\u000ab");
+        assertThat(terminal.watched().run("ls", "docs").lines()).containsExactly("a\\u001b[31m\\u000ab");
     }
 
     @Test
