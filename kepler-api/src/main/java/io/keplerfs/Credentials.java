@@ -1,21 +1,67 @@
 package io.keplerfs;
 
+import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Authenticates a remote client to a proxy in front of the HTTP gateway. The gateway itself does not check who is calling.
+ * The key with which a remote client calls the HTTP gateway. It travels with every request, so use https between machines.
  *
- * @param bearerToken token that is sent as {@code Authorization: Bearer}. Empty for none
+ * @param bearerToken the key as {@code kfs_<id>_<secret>}, which is sent as {@code Authorization: Bearer}. Empty for none
  * @param caFile see {@link #trusting}
  */
 public record Credentials(String bearerToken, Optional<Path> caFile) {
-    /** Sends no credentials. */
+    /** Sends no key. That is enough for a cluster without a secret. */
     public static final Credentials NONE = new Credentials("");
+
+    /** @throws IllegalArgumentException if the token cannot be sent as a header. The message does not contain the token */
+    public Credentials {
+        if (!bearerToken.chars().allMatch(c -> c > ' ' && c < 127)) {
+            throw new IllegalArgumentException("the key has characters that no header can carry");
+        }
+    }
 
     /** Trusts the certificate authorities of the JVM only. */
     public Credentials(String bearerToken) {
         this(bearerToken, Optional.empty());
+    }
+
+    /** Returns the credentials of an access key. */
+    public static Credentials of(String id, String secret) {
+        return new Credentials("kfs_" + id + "_" + secret);
+    }
+
+    /** Derives the root key, which has all rights as long as the nodes accept this cluster secret. */
+    public static Credentials root(String clusterSecret) {
+        return of("root", Secrets.derive(clusterSecret, "keplerfs root key 1"));
+    }
+
+    /**
+     * Returns the key in {@code KEPLER_KEY}, else the root key of the first secret in {@code CLUSTER_SECRET}, else {@link #NONE}.
+     * {@code KEPLER_KEY_FILE} and {@code CLUSTER_SECRET_FILE} name files with these values. For https they trust {@code
+     * KEPLER_CA_FILE}, else the certificate of the node with the same variables ({@code HTTP_TLS_CERT}).
+     *
+     * @param variables usually {@link System#getenv()}
+     * @throws IllegalArgumentException if such a file is unreadable, empty or open to other users
+     */
+    public static Credentials from(Map<String, String> variables) {
+        Optional<Path> trusted = Stream.of("KEPLER_CA_FILE", "HTTP_TLS_CERT", "HTTP_TLS_CERT_FILE")
+                .map(name -> variables.getOrDefault(name, ""))
+                .filter(file -> !file.isEmpty())
+                .findFirst()
+                .map(Path::of);
+        return new Credentials(keyIn(variables).bearerToken(), trusted);
+    }
+
+    private static Credentials keyIn(Map<String, String> variables) {
+        String key = Secrets.read(variables, "KEPLER_KEY");
+        if (!key.isEmpty()) {
+            return new Credentials(key);
+        }
+        String secrets = Secrets.read(variables, "CLUSTER_SECRET");
+        return secrets.isEmpty() ? NONE : root(secrets.split(",", -1)[0]);
     }
 
     /**

@@ -1,0 +1,124 @@
+package io.keplerfs.admin;
+
+import io.keplerfs.Credentials;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Waiting;
+import io.keplerfs.values.VersionId;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lets others call the HTTP gateways, with access keys and signed links. Thread-safe.
+ *
+ * <p>A change is on the disks of a majority when the call returns. Every node that reaches this majority follows it within five
+ * seconds. A remote client needs {@link Right#OPERATE}, except for links. The application of an embedded node needs no key.
+ */
+public interface AccessKeys {
+    /**
+     * A new key with its secret. No later call shows the secret again.
+     *
+     * @param key the key
+     * @param secret password for basic authentication, with the id of the key as the user
+     */
+    record Created(AccessKey key, String secret) {
+        /** Returns what a client needs to call with this key. */
+        public Credentials credentials() {
+            return Credentials.of(key.id(), secret);
+        }
+
+        /** Omits the secret. */
+        @Override
+        public String toString() {
+            return key.toString();
+        }
+    }
+
+    /**
+     * Creates a key with a random id and secret. Without a name, it is named as its id.
+     *
+     * @throws io.keplerfs.PreconditionFailedException if the cluster has 10,000 keys
+     */
+    default Created create(AccessKeyOptions options) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).createAsync(options));
+    }
+
+    /** Async twin of {@link #create}. */
+    CompletableFuture<Created> createAsync(AccessKeyOptions options);
+
+    /**
+     * Creates a key with an id and a secret that clients have already.
+     *
+     * @param id 3 to 64 letters, digits, dots or hyphens, beginning with a letter or digit
+     * @param secret 16 to 128 printable ASCII characters, without spaces
+     * @throws io.keplerfs.PreconditionFailedException if a key has this id, or if the cluster has 10,000 keys
+     */
+    default AccessKey importKey(String id, String secret, AccessKeyOptions options) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).importKeyAsync(id, secret, options));
+    }
+
+    /** Async twin of {@link #importKey}. */
+    CompletableFuture<AccessKey> importKeyAsync(String id, String secret, AccessKeyOptions options);
+
+    /** Lists all keys by id. The root key is not stored, so it is not among them. */
+    default List<AccessKey> list() throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).listAsync());
+    }
+
+    /** Async twin of {@link #list}. */
+    CompletableFuture<List<AccessKey>> listAsync();
+
+    /**
+     * Reads one key.
+     *
+     * @throws io.keplerfs.NotFoundException if there is no such key
+     */
+    default AccessKey get(String id) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).getAsync(id));
+    }
+
+    /** Async twin of {@link #get}. */
+    CompletableFuture<AccessKey> getAsync(String id);
+
+    /**
+     * Changes a key, and returns it as it is now.
+     *
+     * @throws io.keplerfs.NotFoundException if there is no such key
+     */
+    default AccessKey change(String id, AccessKeyOptions changes) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).changeAsync(id, changes));
+    }
+
+    /** Async twin of {@link #change}. */
+    CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes);
+
+    /**
+     * Removes a key. Its links end with it. Requests that have begun run to their end.
+     *
+     * @throws io.keplerfs.NotFoundException if there is no such key
+     */
+    default void remove(String id) throws KeplerException {
+        Waiting.forResult(Waiting.withoutCallbackExecutor(this).removeAsync(id));
+    }
+
+    /** Async twin of {@link #remove}. */
+    CompletableFuture<Void> removeAsync(String id);
+
+    /**
+     * Returns an address at which anybody can read one file without a key. Its path and query work on every node. The link ends
+     * early if its maker loses the right to read, or if the cluster secret is replaced. An embedded node signs as root.
+     *
+     * @param version the only version that the link may show, or empty for whichever is current
+     * @param lifetime 1 second to 7 days
+     * @throws io.keplerfs.InvalidRequestException if an argument is invalid, or if the embedded node runs no gateway
+     */
+    default URI signLink(String bucket, String key, Optional<VersionId> version, Duration lifetime)
+            throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).signLinkAsync(bucket, key, version, lifetime));
+    }
+
+    /** Async twin of {@link #signLink}. */
+    CompletableFuture<URI> signLinkAsync(String bucket, String key, Optional<VersionId> version, Duration lifetime);
+}

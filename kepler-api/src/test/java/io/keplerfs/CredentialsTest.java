@@ -1,0 +1,47 @@
+package io.keplerfs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CredentialsTest {
+    private static final String SECRET = "correct horse battery staple";
+
+    /** The expected value comes from the HMAC and base32 of Python. */
+    @Test
+    void theRootKeyIsHkdfOfTheSecret() {
+        assertThat(Credentials.root(SECRET).bearerToken()).isEqualTo("kfs_root_cuws4clhuxixqvv2j4is3amctncxxfsd");
+    }
+
+    @Test
+    void aKeyOfTheEnvironmentComesBeforeItsFirstSecret() {
+        assertThat(Credentials.from(Map.of())).isEqualTo(Credentials.NONE);
+        assertThat(Credentials.from(Map.of("CLUSTER_SECRET", SECRET + ",another")))
+                .isEqualTo(Credentials.root(SECRET));
+        assertThat(Credentials.from(Map.of("CLUSTER_SECRET", SECRET, "KEPLER_KEY", "kfs_a_b")))
+                .isEqualTo(Credentials.of("a", "b"));
+    }
+
+    @Test
+    void aFileCountsOnlyIfItIsPrivateAndNotEmpty(@TempDir Path home) throws IOException {
+        Path file = Files.writeString(home.resolve("secret"), SECRET + "\r\n");
+        Map<String, String> variables = Map.of("CLUSTER_SECRET_FILE", file.toString());
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
+        assertThatThrownBy(() -> Credentials.from(variables))
+                .hasMessageContaining("chmod 600")
+                .hasMessageNotContaining(SECRET);
+
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        assertThat(Credentials.from(variables)).isEqualTo(Credentials.root(SECRET));
+
+        Files.writeString(file, "\n");
+        assertThatThrownBy(() -> Credentials.from(variables)).hasMessageContaining("empty");
+    }
+}
