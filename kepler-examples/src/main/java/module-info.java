@@ -4,7 +4,6 @@ module io.keplerfs.cli {
     requires info.picocli;
     requires io.keplerfs;
     requires java.management;
-    requires java.net.http;
     requires jdk.management;
     requires me.tongfei.progressbar;
     requires static org.jspecify;

@@ -43,9 +43,9 @@ public interface KeplerCluster extends AutoCloseable {
         }
     }
 
-    /** Connects to a cluster over HTTP without credentials. */
+    /** Connects to a cluster over HTTP with the key of the environment, if there is one. See {@link Credentials#from}. */
     static KeplerCluster connect(String urls) {
-        return connect(urls, Credentials.NONE);
+        return connect(urls, Credentials.from(System.getenv()));
     }
 
     /**

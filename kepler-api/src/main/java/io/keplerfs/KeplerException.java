@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** A call to the cluster failed. The subtype says what is true now, and whether to repeat the call. */
 public abstract sealed class KeplerException extends IOException
         permits CorruptFileException,
+                ForbiddenException,
                 IndeterminateException,
                 InvalidRequestException,
                 NotFoundException,

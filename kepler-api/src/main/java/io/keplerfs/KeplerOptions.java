@@ -4,7 +4,9 @@ import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,6 +182,11 @@ public final class KeplerOptions {
         return values.allowInsecureNetwork;
     }
 
+    /** See {@link Builder#httpAccess}. */
+    public HttpAccess httpAccess() {
+        return values.httpAccess;
+    }
+
     /** See {@link Builder#evictAfter}. */
     public Duration evictAfter() {
         return values.evictAfter;
@@ -278,6 +286,7 @@ public final class KeplerOptions {
                 "weight=" + weight(),
                 "clusterSecret=" + (clusterSecret().isPresent() ? "(set)" : "(none)"),
                 "allowInsecureNetwork=" + allowInsecureNetwork(),
+                "httpAccess=" + httpAccess(),
                 "evictAfter=" + evictAfter(),
                 "replaceSameLabel=" + replaceSameLabel(),
                 "minimumOwners="
@@ -312,6 +321,7 @@ public final class KeplerOptions {
         private int weight = 1;
         private List<String> clusterSecrets = List.of();
         private boolean allowInsecureNetwork;
+        private HttpAccess httpAccess = HttpAccess.DEFAULT;
         private Duration evictAfter = Duration.ofMinutes(10);
         private boolean replaceSameLabel = true;
         private OptionalInt minimumOwners = OptionalInt.empty();
@@ -545,8 +555,8 @@ public final class KeplerOptions {
         public Builder clusterSecrets(List<String> values) {
             for (String value : values) {
                 if (value.length() < Keyring.MIN_SECRET_CHARACTERS) {
-                    throw new IllegalArgumentException("the cluster secret has " + value.length()
-                            + " characters, at least " + Keyring.MIN_SECRET_CHARACTERS + " are needed");
+                    throw new IllegalArgumentException("the cluster secret is weak: "
+                            + Secrets.weakness(value).orElseThrow() + ". 'kepler keys new' prints a strong one");
                 }
             }
             clusterSecrets = new Keyring(values).secrets();
@@ -559,6 +569,12 @@ public final class KeplerOptions {
          */
         public Builder allowInsecureNetwork(boolean value) {
             allowInsecureNetwork = value;
+            return this;
+        }
+
+        /** Changes who may call the HTTP gateway, as in {@code httpAccess(access -> access.withPublicMetrics(true))}. */
+        public Builder httpAccess(UnaryOperator<HttpAccess> change) {
+            httpAccess = change.apply(httpAccess);
             return this;
         }
 
@@ -667,12 +683,7 @@ public final class KeplerOptions {
          * @throws IllegalArgumentException if two options contradict each other
          */
         public KeplerOptions build() {
-            if (!isLoopback(bindHost) && clusterSecrets.isEmpty() && !allowInsecureNetwork) {
-                throw new IllegalArgumentException("bindHost '" + bindHost
-                        + "' is not loopback and there is no cluster secret, so anyone in the network could read and delete "
-                        + "files. Set a secret (CLUSTER_SECRET, clusterSecret) or allow it (INSECURE_NETWORK=true, "
-                        + "allowInsecureNetwork)");
-            }
+            checkAccess();
             KeplerOptions options = new KeplerOptions(copy());
             Duration wait = options.probeTimeout();
             if (wait.isNegative() || wait.isZero() || wait.compareTo(options.probeInterval()) >= 0) {
@@ -687,8 +698,29 @@ public final class KeplerOptions {
             return options;
         }
 
+        private void checkAccess() {
+            boolean mustBeClosed = !isLoopback(bindHost) && !allowInsecureNetwork;
+            if (mustBeClosed && clusterSecrets.isEmpty()) {
+                throw new IllegalArgumentException("bindHost '" + bindHost
+                        + "' is not loopback and there is no cluster secret, so anyone in the network could read and delete "
+                        + "files. Set a secret (CLUSTER_SECRET, clusterSecret) or allow it (INSECURE_NETWORK=true, "
+                        + "allowInsecureNetwork)");
+            } else if (mustBeClosed && httpAccess.auth().equals(Optional.of(HttpAccess.Auth.OPEN))) {
+                throw new IllegalArgumentException("bindHost '" + bindHost
+                        + "' is not loopback and HTTP_AUTH is open, so anyone in the network could read and delete "
+                        + "files. Set HTTP_AUTH=keys or allow it (INSECURE_NETWORK=true, allowInsecureNetwork)");
+            } else if (clusterSecrets.isEmpty() && httpAccess.auth().equals(Optional.of(HttpAccess.Auth.KEYS))) {
+                throw new IllegalArgumentException(
+                        "HTTP_AUTH is keys, but there is no cluster secret, from which the first key is derived. "
+                                + "Set one (CLUSTER_SECRET, clusterSecret)");
+            }
+        }
+
         private static boolean isLoopback(String host) {
-            return host.equals("localhost") || host.equals("::1") || host.equals("[::1]") || host.startsWith("127.");
+            return host.equals("localhost")
+                    || host.equals("::1")
+                    || host.equals("[::1]")
+                    || host.matches("127\\.[0-9.]+");
         }
 
         private static Duration requireSecond(String name, Duration value) {
@@ -726,6 +758,7 @@ public final class KeplerOptions {
             copy.weight = weight;
             copy.clusterSecrets = clusterSecrets;
             copy.allowInsecureNetwork = allowInsecureNetwork;
+            copy.httpAccess = httpAccess;
             copy.evictAfter = evictAfter;
             copy.replaceSameLabel = replaceSameLabel;
             copy.minimumOwners = minimumOwners;

@@ -106,6 +106,8 @@ public final class Waiting {
             return unavailable.isNoSpace()
                     ? UnavailableException.noSpace(message, cause)
                     : new UnavailableException(message, unavailable.retryAfter(), cause);
+        } else if (cause instanceof ForbiddenException) {
+            return new ForbiddenException(message, cause);
         } else if (cause instanceof CorruptFileException) {
             return new CorruptFileException(message, cause);
         } else if (cause instanceof InvalidRequestException) {

@@ -42,6 +42,9 @@ public interface ClusterAdmin {
     /** Shows and controls the background jobs that keep data safe. */
     ClusterRepair repair();
 
+    /** Makes the keys and links with which others call the HTTP gateways. */
+    AccessKeys accessKeys();
+
     /** Lists the nodes that own the manifest of a file, first owner first. The file need not exist. */
     default List<Member> manifestOwners(String bucket, String key) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).manifestOwnersAsync(bucket, key));

@@ -33,12 +33,12 @@ public interface ClusterKeys {
     record Key(String fingerprint, boolean primary, boolean configured) {}
 
     /** Lists the secrets, the primary first. Empty if the node was started without a secret. */
-    List<Key> list();
+    List<Key> list() throws IOException;
 
     /**
      * Accepts a new secret from now on. Adding a known secret changes nothing.
      *
-     * @throws IllegalArgumentException if the secret has fewer than 12 characters, or if the node knows too many secrets
+     * @throws IllegalArgumentException if the secret is weak (below 20 characters), or if the node knows too many secrets
      * @throws IllegalStateException if the node was started without a secret. Restart all nodes with one instead
      * @throws IOException if the disk fails. Nothing was changed
      */

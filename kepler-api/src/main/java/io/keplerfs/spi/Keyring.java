@@ -1,5 +1,6 @@
 package io.keplerfs.spi;
 
+import io.keplerfs.values.Secrets;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -18,7 +19,7 @@ public record Keyring(List<String> secrets) {
     /** One in use, the next one, and some old ones. Each costs a try for every unknown caller. */
     public static final int MAX_SECRETS = 8;
 
-    /** Shorter secrets can be guessed. */
+    /** No cluster has a shorter secret. New secrets must be longer, see {@link #weakness}. */
     public static final int MIN_SECRET_CHARACTERS = 12;
 
     /** No secret at all. */
@@ -62,6 +63,16 @@ public record Keyring(List<String> secrets) {
         } catch (GeneralSecurityException notThisJvm) {
             throw new IllegalStateException("this JVM has no SHA-256", notThisJvm);
         }
+    }
+
+    /** Names a secret that is easy to guess, and says what to do. Empty if there is none. */
+    public Optional<String> weakness() {
+        return secrets.stream()
+                .flatMap(secret -> Secrets.weakness(secret)
+                        .map(why -> "cluster secret " + fingerprint(secret) + " is weak: " + why
+                                + ". 'kepler keys new' prints a strong one")
+                        .stream())
+                .findFirst();
     }
 
     /** True if there is no secret. */

@@ -1,6 +1,7 @@
 package io.keplerfs.cli;
 
 import io.keplerfs.cli.bench.BenchCommand;
+import io.keplerfs.cli.commands.AccessCommand;
 import io.keplerfs.cli.commands.BackupCommand;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.CompletionCommand;
@@ -12,6 +13,7 @@ import io.keplerfs.cli.commands.ForceViewCommand;
 import io.keplerfs.cli.commands.GcCommand;
 import io.keplerfs.cli.commands.GetCommand;
 import io.keplerfs.cli.commands.KeysCommand;
+import io.keplerfs.cli.commands.LinkCommand;
 import io.keplerfs.cli.commands.LockCommand;
 import io.keplerfs.cli.commands.LsCommand;
 import io.keplerfs.cli.commands.MbCommand;
@@ -101,6 +103,8 @@ public final class Kepler implements Runnable {
                         new ForceViewCommand(environment),
                         new MbCommand(environment),
                         new BucketsCommand(environment),
+                        new AccessCommand(environment),
+                        new LinkCommand(environment),
                         new KeysCommand(environment),
                         new BackupCommand(environment),
                         new RebuildCommand(environment),
@@ -142,6 +146,9 @@ public final class Kepler implements Runnable {
      */
     private static void chooseLogLevel(String[] arguments) {
         List<String> words = Arrays.asList(arguments);
+        if (!words.isEmpty() && !words.get(0).equals("node")) {
+            System.setProperty("kepler.audit.level", "OFF"); // the nodes of demo and benchmark
+        }
         if (words.contains("--verbose") || words.contains("-v") || System.getProperty(LOG_LEVEL) != null) {
             return;
         }

@@ -23,6 +23,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.Subscription;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.values.ChunkId;
@@ -203,6 +204,11 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
     @Override
     public Subscription onEvent(KeplerListener listener) {
         return () -> {};
+    }
+
+    @Override
+    public AccessKeys accessKeys() {
+        throw new UnsupportedOperationException("tests of access keys use real nodes");
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.keplerfs.cli;
 
+import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.cli.console.CommandEnvironment;
 import java.io.ByteArrayInputStream;
@@ -28,6 +31,7 @@ public final class Terminal {
     private InputStream in = new ByteArrayInputStream(new byte[0]);
     private CommandEnvironment.Starter starter = this::startFake;
     private boolean watched;
+    private boolean real;
 
     public FakeCluster cluster() {
         return cluster;
@@ -44,6 +48,12 @@ public final class Terminal {
     public Terminal with(String variable, String value) {
         environment.put(variable, value);
         return this;
+    }
+
+    /** Commands then call this node instead of the fake. */
+    public Terminal calling(KeplerNode node) {
+        real = true;
+        return with("KEPLER_URL", node.httpUri().orElseThrow().toString());
     }
 
     public Terminal withInput(String text) {
@@ -79,7 +89,7 @@ public final class Terminal {
                 watched,
                 urls -> {
                     connectedTo.add(urls);
-                    return cluster;
+                    return real ? KeplerCluster.connect(urls, Credentials.from(environment)) : cluster;
                 },
                 starter);
         int exitCode = Kepler.commands(commandEnvironment).execute(arguments);

@@ -1,19 +1,18 @@
 package io.keplerfs.client;
 
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.access.StoredKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.PercentEncoding;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import okhttp3.HttpUrl;
 
 /**
  * Builds the URLs of docs/http.md, with a placeholder for the host that each attempt replaces.
- *
- * <p>A key must arrive byte for byte, but {@link HttpUrl} removes the path segments {@code .} and {@code ..} even if they are
- * escaped. A key with such a segment therefore has its slashes escaped, which makes it a single segment. The keys {@code .} and
- * {@code ..} themselves are sent as the query parameter {@code key}.
  *
  * <p>All methods throw IllegalArgumentException for an invalid name.
  */
@@ -24,7 +23,6 @@ final class ApiUrls {
     /** See {@link io.keplerfs.Bucket}. */
     private static final int MAX_KEY_BYTES = 1024;
 
-    private static final Pattern DOT_SEGMENT = Pattern.compile("(^|.*/)\\.\\.?(/.*|$)", Pattern.DOTALL);
     private static final HttpUrl ANY_GATEWAY = HttpUrl.get("http://any-gateway.invalid/");
 
     private ApiUrls() {}
@@ -43,6 +41,31 @@ final class ApiUrls {
 
     static HttpUrl forceView() {
         return path("v1/cluster/force-view");
+    }
+
+    static HttpUrl accessKeys() {
+        return path("v1/access-keys");
+    }
+
+    static HttpUrl accessKey(String id) throws InvalidRequestException {
+        StoredKey.checkId(id);
+        return path("v1/access-keys/" + id);
+    }
+
+    static HttpUrl secrets() {
+        return path("v1/keys");
+    }
+
+    static HttpUrl secret(String fingerprint) {
+        return secrets().newBuilder().addPathSegment(fingerprint).build();
+    }
+
+    static HttpUrl backup() {
+        return path("v1/backup");
+    }
+
+    static HttpUrl links() {
+        return path("v1/links");
     }
 
     static HttpUrl buckets() {
@@ -98,15 +121,7 @@ final class ApiUrls {
 
     private static HttpUrl withKey(String directory, String key) {
         check(key);
-        if (key.equals(".") || key.equals("..")) {
-            return path(directory)
-                    .newBuilder()
-                    .addEncodedQueryParameter("key", key)
-                    .build();
-        }
-        PercentEncoding encoding =
-                DOT_SEGMENT.matcher(key).matches() ? PercentEncoding.COMPONENT : PercentEncoding.PATH;
-        return path(directory + encoding.encode(key));
+        return Objects.requireNonNull(ANY_GATEWAY.resolve(directory + PercentEncoding.ofKey(key)));
     }
 
     private static HttpUrl path(String encoded) {

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import io.keplerfs.access.AdminKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import okhttp3.OkHttpClient;
 import okhttp3.Protocol;
 import okhttp3.Request;
 import okhttp3.Response;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests over pooled HTTP connections, on the calling thread. Thread-safe.
@@ -55,6 +57,7 @@ final class Connections implements AutoCloseable {
                 .followRedirects(false)
                 .followSslRedirects(false)
                 .connectTimeout(CONNECT_TIMEOUT)
+                .authenticator((route, refusal) -> withAdminKey(refusal))
                 .addInterceptor(this::begin)
                 .addNetworkInterceptor(Connections::connected)
                 .build();
@@ -114,6 +117,20 @@ final class Connections implements AutoCloseable {
         return chain.withReadTimeout(millis, TimeUnit.MILLISECONDS)
                 .withWriteTimeout(millis, TimeUnit.MILLISECONDS)
                 .proceed(chain.request());
+    }
+
+    /** Repeats a request once if a node on this machine asks for its {@link AdminKey}. The refusal has changed nothing. */
+    private static @Nullable Request withAdminKey(Response refusal) {
+        String file = refusal.header(AdminKey.HEADER);
+        if (file == null || refusal.priorResponse() != null) {
+            return null;
+        }
+        Request refused = refusal.request();
+        return AdminKey.read(refused.url().uri(), file)
+                .map(key -> refused.newBuilder()
+                        .header("Authorization", "Bearer " + key.bearerToken())
+                        .build())
+                .orElse(null);
     }
 
     private static Response connected(Interceptor.Chain chain) throws IOException {

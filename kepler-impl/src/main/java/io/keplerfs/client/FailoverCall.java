@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
@@ -157,7 +158,7 @@ final class FailoverCall<T> {
 
     /** The outcome for the caller. It is indeterminate if an earlier attempt may have changed something. */
     private KeplerException outcome(KeplerException shown) {
-        if (mayHaveHappened && shown instanceof UnavailableException) {
+        if (mayHaveHappened && (shown instanceof UnavailableException || shown instanceof ForbiddenException)) {
             VersionId version = request.write().orElseThrow();
             String advice = request.http().header(GatewayRequest.VERSION) != null
                     ? "so it may still appear. Repeating version " + version + " is safe"

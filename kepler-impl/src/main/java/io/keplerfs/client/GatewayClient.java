@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
@@ -21,6 +22,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import okhttp3.Response;
 
 /** Sends requests to the gateways, on the calling thread or on threads of the client. Thread-safe. */
@@ -125,6 +127,15 @@ final class GatewayClient implements AutoCloseable {
                 return reader.read(response);
             }
         });
+    }
+
+    /** As {@link #send}, for a request about the node that answers it. */
+    <T> T sendToOne(GatewayRequest request, Function<JsonObject, T> parser) throws IOException {
+        if (selector.inOrder().size() > 1) {
+            throw new InvalidRequestException(
+                    request.what() + ": " + selector.inOrder() + " names several nodes. Choose one (--url)");
+        }
+        return send(request, response -> ResponseJson.parsed(response, parser));
     }
 
     /** As {@link #send}, but leaves the response open. The caller closes it. */

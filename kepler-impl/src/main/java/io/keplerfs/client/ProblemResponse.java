@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -47,6 +48,9 @@ record ProblemResponse(String type, String detail) {
     /** Describes a status that came without a text. */
     private static String meaning(int status) {
         return switch (status) {
+            case 401 -> "the key is missing or not valid";
+            case 403 -> "the key lacks the right for this call";
+            case 421 -> "the node does not answer to this name. Add it to HTTP_HOSTS";
             case 404 -> "there is no such file or bucket";
             case 412 -> "the condition does not hold";
             case 503 -> "too few nodes answer";
@@ -59,6 +63,7 @@ record ProblemResponse(String type, String detail) {
     private KeplerException outcome(GatewayRequest request, Response response, boolean fromGateway, String message) {
         boolean fileOrBucket = fromGateway && !type.equals("no-such-route");
         return switch (response.code()) {
+            case 401, 403, 421 -> new ForbiddenException(message);
             case 404 -> fileOrBucket ? new NotFoundException(message) : otherError(request, response, message);
             case 412 ->
                 fromGateway

@@ -9,12 +9,18 @@ import io.keplerfs.KeplerListener;
 import io.keplerfs.Member;
 import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.values.ChunkId;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +46,8 @@ import java.util.random.RandomGenerator;
  * or a progress function and 64 for all others. {@link #close} cancels them and ends the threads. The daemon threads {@code
  * Okio Watchdog} and {@code OkHttp TaskRunner} belong to the whole JVM and end after a minute without work.
  */
-public final class RemoteCluster implements KeplerCluster, ClusterAdmin, Waiting.Direct<RemoteCluster> {
+public final class RemoteCluster
+        implements KeplerCluster, ClusterAdmin, NodeMaintenance, Waiting.Direct<RemoteCluster> {
     /** See {@link KeplerCluster#onEvent}. */
     private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
 
@@ -160,6 +167,21 @@ public final class RemoteCluster implements KeplerCluster, ClusterAdmin, Waiting
     @Override
     public ClusterRepair repair() {
         return new RemoteRepair(requests, client.ordinary());
+    }
+
+    @Override
+    public AccessKeys accessKeys() {
+        return new RemoteAccessKeys(requests, client.ordinary());
+    }
+
+    @Override
+    public ClusterKeys keys() {
+        return new RemoteClusterKeys(requests, client);
+    }
+
+    @Override
+    public MetadataBackup backup(Path to) throws IOException {
+        return client.sendToOne(requests.backup(to), ResponseJson::backup);
     }
 
     /** Running calls fail with UnavailableException, or with IndeterminateException if they may have changed something. */

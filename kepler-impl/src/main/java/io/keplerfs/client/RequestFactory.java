@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
@@ -12,6 +13,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.PercentEncoding;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +25,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import okhttp3.Headers;
 import okhttp3.HttpUrl;
+import okhttp3.MediaType;
 import okhttp3.Request;
 import okhttp3.RequestBody;
 
@@ -49,15 +52,12 @@ final class RequestFactory {
     /**
      * @param clock time for version ids
      * @param random thread-safe source of version ids
-     * @throws IllegalArgumentException if the token cannot be sent as a header. The message does not contain the token
      */
     RequestFactory(Credentials credentials, GatewayClock clock, RandomGenerator random) {
         // A compressed response would hide the length of the file.
         Headers.Builder headers = new Headers.Builder().add("Accept-Encoding", "identity");
         if (!credentials.bearerToken().isEmpty()) {
-            if (!credentials.bearerToken().chars().allMatch(c -> c > ' ' && c < 127)) {
-                throw new IllegalArgumentException("the bearer token has characters that no header can carry");
-            }
+
             headers.add("Authorization", "Bearer " + credentials.bearerToken());
         }
         this.common = headers.build();
@@ -100,6 +100,65 @@ final class RequestFactory {
 
     private GatewayRequest changeView(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), true, VIEW_TIMEOUT);
+    }
+
+    GatewayRequest secrets() {
+        return read("list the cluster secrets", ApiUrls.secrets());
+    }
+
+    GatewayRequest addSecret(String secret) {
+        JsonObject json = new JsonObject();
+        json.addProperty("secret", secret);
+        return write("add a cluster secret", request(ApiUrls.secrets()).post(body(json)));
+    }
+
+    GatewayRequest useSecret(String fingerprint) {
+        return write(
+                "use a cluster secret", request(ApiUrls.secret(fingerprint)).put(RequestBody.EMPTY));
+    }
+
+    GatewayRequest removeSecret(String fingerprint) {
+        return write(
+                "remove a cluster secret", request(ApiUrls.secret(fingerprint)).delete());
+    }
+
+    /** Millions of rows take minutes. */
+    GatewayRequest backup(Path to) {
+        HttpUrl.Builder url = ApiUrls.backup().newBuilder();
+        parameter(url, "to", to.toString());
+        Request request = request(url.build()).post(RequestBody.EMPTY).build();
+        return GatewayRequest.write("back up to " + to, request, newVersion(), false, LONGEST_TIMEOUT);
+    }
+
+    GatewayRequest accessKeys() {
+        return read("list access keys", ApiUrls.accessKeys());
+    }
+
+    GatewayRequest accessKey(String id) throws InvalidRequestException {
+        return read("read access key " + id, ApiUrls.accessKey(id));
+    }
+
+    GatewayRequest createAccessKey(JsonObject key) {
+        return writeOnce("create an access key", request(ApiUrls.accessKeys()).post(body(key)));
+    }
+
+    GatewayRequest changeAccessKey(String id, JsonObject changes) throws InvalidRequestException {
+        return writeOnce(
+                "change access key " + id, request(ApiUrls.accessKey(id)).patch(body(changes)));
+    }
+
+    GatewayRequest removeAccessKey(String id) throws InvalidRequestException {
+        return writeOnce(
+                "remove access key " + id, request(ApiUrls.accessKey(id)).delete());
+    }
+
+    GatewayRequest link(JsonObject file) {
+        return GatewayRequest.read(
+                "sign a link", request(ApiUrls.links()).post(body(file)).build(), PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    private static RequestBody body(JsonObject json) {
+        return RequestBody.create(json.toString(), MediaType.get("application/json"));
     }
 
     GatewayRequest repair() {
@@ -152,10 +211,9 @@ final class RequestFactory {
     }
 
     GatewayRequest deleteBucket(String bucket) throws InvalidRequestException {
-        return checked("delete bucket " + bucket, what -> {
-            Request request = request(ApiUrls.bucket(bucket)).delete().build();
-            return GatewayRequest.write(what, request, newVersion(), false, PutOptions.DEFAULT_TIMEOUT);
-        });
+        return checked(
+                "delete bucket " + bucket,
+                what -> writeOnce(what, request(ApiUrls.bucket(bucket)).delete()));
     }
 
     GatewayRequest list(String bucket, ListOptions options) throws InvalidRequestException {
@@ -290,6 +348,11 @@ final class RequestFactory {
     /** A write that has the same effect if it is sent twice. */
     private GatewayRequest write(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), true, PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    /** A write that is not sent again after its response was lost. */
+    private GatewayRequest writeOnce(String what, Request.Builder request) {
+        return GatewayRequest.write(what, request.build(), newVersion(), false, PutOptions.DEFAULT_TIMEOUT);
     }
 
     private Request.Builder request(HttpUrl url) {

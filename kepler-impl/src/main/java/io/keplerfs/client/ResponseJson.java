@@ -15,6 +15,7 @@ import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.Receipt;
 import io.keplerfs.admin.ChunkReport;
+import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.ViewStatus;
@@ -30,6 +31,7 @@ import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -253,6 +255,14 @@ final class ResponseJson {
                 optional(member, "contact").map(contact -> contact(contact.getAsJsonObject())));
     }
 
+    static MetadataBackup backup(JsonObject json) {
+        return new MetadataBackup(
+                Path.of(text(json, "file")),
+                field(json, "sizeBytes").getAsLong(),
+                field(json, "registers").getAsLong(),
+                field(json, "chunks").getAsLong());
+    }
+
     private static Contact contact(JsonObject contact) {
         return new Contact(
                 Duration.ofMillis(field(contact, "sinceHeardMillis").getAsLong()),
@@ -268,7 +278,7 @@ final class ResponseJson {
     }
 
     /** Parses a response. Everything that the parser or a record refuses becomes a ProtocolException. */
-    private static <T> T parsed(Response response, Function<JsonObject, T> parser) throws IOException {
+    static <T> T parsed(Response response, Function<JsonObject, T> parser) throws IOException {
         String json = text(response);
         try {
             return parser.apply(JsonParser.parseString(json).getAsJsonObject());
@@ -303,7 +313,7 @@ final class ResponseJson {
         return field(object, name).getAsString();
     }
 
-    private static <T> List<T> list(JsonObject object, String name, Function<JsonObject, T> parser) {
+    static <T> List<T> list(JsonObject object, String name, Function<JsonObject, T> parser) {
         List<T> values = new ArrayList<>();
         for (JsonElement element : field(object, name).getAsJsonArray()) {
             values.add(parser.apply(element.getAsJsonObject()));

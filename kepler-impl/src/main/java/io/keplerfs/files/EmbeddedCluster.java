@@ -15,6 +15,9 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
+import io.keplerfs.access.SignedLink;
+import io.keplerfs.access.StoredKey;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
@@ -31,8 +34,8 @@ import io.keplerfs.replication.UploadRetention;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +44,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Serves the cluster to the process that runs this node. Thread-safe. */
 public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiting.Direct<EmbeddedCluster> {
-    private static final int BUCKETS_PER_PAGE = 1000;
 
     /** The limit that {@link ClusterAdmin#chunksAsync} promises. */
     private static final int MOST_CHUNKS = 1000;
@@ -52,6 +54,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     private final ClusterStatusSource statusSource;
     private final ClusterViews views;
     private final ClusterRepair repair;
+    private final SignedLink.Signer links;
     private final AsyncCalls calls;
 
     /**
@@ -67,6 +70,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
             ClusterStatusSource statusSource,
             ClusterViews views,
             ClusterRepair repair,
+            SignedLink.Signer links,
             Executor callbacks) {
         this(
                 node,
@@ -75,6 +79,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
                 statusSource,
                 views,
                 repair,
+                links,
                 new AsyncCalls(node.calls(), callbacks));
         replacedVersions.start(node, services.conflicts());
     }
@@ -86,6 +91,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
             ClusterStatusSource statusSource,
             ClusterViews views,
             ClusterRepair repair,
+            SignedLink.Signer links,
             AsyncCalls calls) {
         this.node = node;
         this.services = services;
@@ -93,6 +99,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         this.statusSource = statusSource;
         this.views = views;
         this.repair = repair;
+        this.links = links;
         this.calls = calls;
     }
 
@@ -107,7 +114,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     }
 
     private EmbeddedCluster with(AsyncCalls others) {
-        return new EmbeddedCluster(node, services, explainer, statusSource, views, repair, others);
+        return new EmbeddedCluster(node, services, explainer, statusSource, views, repair, links, others);
     }
 
     /** Tells the collector which uploads are still needed. */
@@ -164,23 +171,14 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return calls.read(() -> bucketsAfter("", new ArrayList<>()));
+        return calls.read(() -> node.listAll(BucketRecord.BUCKETS, PutOptions.DEFAULT_TIMEOUT)
+                .thenApply(entries ->
+                        entries.stream().map(EmbeddedCluster::bucketInfo).toList()));
     }
 
-    private CompletableFuture<List<BucketInfo>> bucketsAfter(String after, List<BucketInfo> found) {
-        return node.list(BucketRecord.BUCKETS, 1, "", after, "", BUCKETS_PER_PAGE, PutOptions.DEFAULT_TIMEOUT)
-                .thenCompose(page -> {
-                    String last = after;
-                    for (ListResult.Entry entry : page.entries()) {
-                        BucketRecord record =
-                                BucketRecord.fromBytes(entry.value().payload());
-                        found.add(new BucketInfo(entry.key(), Instant.ofEpochMilli(record.createdMillis())));
-                        last = entry.key();
-                    }
-                    return page.more()
-                            ? bucketsAfter(last, found)
-                            : CompletableFuture.completedFuture(List.copyOf(found));
-                });
+    private static BucketInfo bucketInfo(ListResult.Entry entry) {
+        BucketRecord record = BucketRecord.fromBytes(entry.value().payload());
+        return new BucketInfo(entry.key(), Instant.ofEpochMilli(record.createdMillis()));
     }
 
     @Override
@@ -282,6 +280,16 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     @Override
     public ClusterRepair repair() {
         return new EmbeddedRepair(repair, calls.ordinary());
+    }
+
+    @Override
+    public AccessKeys accessKeys() {
+        return new EmbeddedAccessKeys(node, services, links, calls.ordinary());
+    }
+
+    /** Reads all access keys with their secrets, for the gateway. */
+    public CompletableFuture<List<StoredKey>> storedKeys(Duration timeout) {
+        return new EmbeddedAccessKeys(node, services, links, calls).stored(timeout);
     }
 
     /** Does nothing: the node is closed, not its cluster. */

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.loop.Loop;
@@ -18,6 +19,8 @@ import io.keplerfs.view.Views;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -150,6 +153,21 @@ public record NodeContext(
                         ? CompletableFuture.completedFuture(page)
                         : CompletableFuture.failedFuture(
                                 new UnavailableException(((ListResult.Unavailable) result).reason())));
+    }
+
+    /** All registers of a reserved bucket with one shard, with payloads. The timeout is for each page. Thread-safe. */
+    CompletableFuture<List<ListResult.Entry>> listAll(String bucket, Duration timeout) {
+        return listRest(bucket, new ArrayList<>(), timeout);
+    }
+
+    private CompletableFuture<List<ListResult.Entry>> listRest(
+            String bucket, List<ListResult.Entry> found, Duration timeout) {
+        String after = found.isEmpty() ? "" : found.get(found.size() - 1).key();
+        return list(bucket, 1, "", after, "", ListOptions.MAX_PAGE_SIZE, timeout)
+                .thenCompose(page -> {
+                    found.addAll(page.entries());
+                    return page.more() ? listRest(bucket, found, timeout) : CompletableFuture.completedFuture(found);
+                });
     }
 
     /**

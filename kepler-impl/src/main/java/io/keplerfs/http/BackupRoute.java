@@ -10,7 +10,7 @@ import java.util.function.Function;
 /**
  * Serves {@code POST /v1/backup?to=<absolute path>}, which copies the node's metadata to a new file on the node's machine.
  *
- * <p>Only callers on that machine may use it. The response does not carry the copy: it holds the cluster secrets, which the
+ * <p>The response does not carry the copy: it holds the cluster secrets, which the
  * permissions of a file protect.
  */
 final class BackupRoute {
@@ -19,7 +19,7 @@ final class BackupRoute {
     static void serve(
             Exchange exchange, RequestTarget target, Function<Path, CompletableFuture<MetadataBackup>> backups)
             throws RefusedRequestException {
-        LocalOnly.require(exchange, "backups are", "kepler backup");
+
         target.query().allowOnly("to");
         Path to = path(target.query()
                 .text("to")

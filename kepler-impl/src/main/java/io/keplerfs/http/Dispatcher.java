@@ -1,20 +1,30 @@
 package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.Consistency;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.access.Caller;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
 import io.keplerfs.values.ChunkId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Calls the operation that a request asks for, and sends its result as the response. Thread-safe, and never blocks. */
 final class Dispatcher {
+    private static final Set<Endpoint> TAKE_JSON =
+            Set.of(Endpoint.KEYS, Endpoint.ACCESS_KEYS, Endpoint.ACCESS_KEY, Endpoint.LINKS);
+
     private final GatewayContext gateway;
     private final KeplerCluster cluster;
     private final ClusterAdmin admin;
@@ -22,6 +32,7 @@ final class Dispatcher {
     private final FileDownload downloads;
     private final MetricsPage metrics;
     private final KeysRoute keys;
+    private final AccessRoutes access;
     private final ViewRoutes views;
     private final RepairRoutes repair;
 
@@ -33,6 +44,7 @@ final class Dispatcher {
         this.downloads = new FileDownload(gateway);
         this.metrics = new MetricsPage(gateway);
         this.keys = new KeysRoute(gateway);
+        this.access = new AccessRoutes(gateway);
         this.views = new ViewRoutes(admin.views());
         this.repair = new RepairRoutes(admin.repair(), views);
     }
@@ -41,21 +53,18 @@ final class Dispatcher {
      * Checks the headers and returns the receiver of the body. A request that is refused here closes its connection, unless its
      * body is so small that reading it is cheaper.
      *
+     * @param notAdmitted the reason why {@link Admission} refuses the request, if it does
      * @param roomAgain called when a large upload has room for more bytes, see {@link BodyPipe}
      */
-    BodyReceiver begin(Exchange exchange, Runnable roomAgain) throws RefusedRequestException {
+    BodyReceiver begin(Exchange exchange, Optional<Problem> notAdmitted, Runnable roomAgain)
+            throws RefusedRequestException {
         int small = gateway.limits().smallBytes();
         try {
-            RequestTarget target = RequestTarget.of(
-                    exchange.endpoint(),
-                    exchange.request().method().name(),
-                    exchange.request().uri());
-            if (target.endpoint() == Endpoint.KEYS || target.endpoint() == Endpoint.KEY) {
-                return keys.begin(exchange, target);
+            if (notAdmitted.isPresent()) {
+                throw new RefusedRequestException(notAdmitted.get());
             }
-            return target.endpoint() == Endpoint.FILE && is(exchange, HttpMethod.PUT)
-                    ? uploads.begin(exchange, target, roomAgain)
-                    : new DiscardedBody(small, () -> exchange.attempt(() -> serve(exchange, target)));
+            exchange.admitted = true;
+            return receiver(exchange, exchange.target, roomAgain);
         } catch (RefusedRequestException refusal) {
             boolean cheap = !HttpUtil.isTransferEncodingChunked(exchange.request())
                     && !HttpUtil.is100ContinueExpected(exchange.request())
@@ -64,6 +73,31 @@ final class Dispatcher {
                 throw refusal;
             }
             return new DiscardedBody(small, () -> exchange.refuse(refusal.problem()));
+        }
+    }
+
+    private BodyReceiver receiver(Exchange exchange, RequestTarget target, Runnable roomAgain)
+            throws RefusedRequestException {
+        int small = gateway.limits().smallBytes();
+        if (BrowserGuard.isPreflight(exchange.request())) {
+            return new DiscardedBody(small, () -> exchange.answer(BrowserGuard.preflight(exchange.endpoint())));
+        } else if (target.endpoint() == Endpoint.FILE && is(exchange, HttpMethod.PUT)) {
+            return uploads.begin(exchange, target, roomAgain);
+        } else if (TAKE_JSON.contains(target.endpoint())
+                && (is(exchange, HttpMethod.POST) || is(exchange, HttpMethod.PATCH))) {
+            target.query().allowOnly();
+            return JsonBody.receive(exchange, body -> serveJson(exchange, body));
+        }
+        return new DiscardedBody(small, () -> exchange.attempt(() -> serve(exchange, target)));
+    }
+
+    private void serveJson(Exchange exchange, JsonObject body) throws RefusedRequestException, KeplerException {
+        switch (exchange.endpoint()) {
+            case KEYS -> keys.add(exchange, body);
+            case ACCESS_KEYS -> access.create(exchange, body);
+            case ACCESS_KEY -> access.change(exchange, body);
+            case LINKS -> access.link(exchange, body);
+            default -> throw new AssertionError("takes no JSON: " + exchange);
         }
     }
 
@@ -76,7 +110,8 @@ final class Dispatcher {
             case BUCKET -> bucket(exchange, target);
             case BUCKETS -> {
                 target.query().allowOnly();
-                exchange.then(cluster.bucketsAsync(), found -> ok(exchange, Json.buckets(found)));
+                exchange.then(
+                        cluster.bucketsAsync(), found -> ok(exchange, Json.buckets(readable(exchange.caller, found))));
             }
             case CLUSTER -> {
                 target.query().allowOnly();
@@ -115,9 +150,17 @@ final class Dispatcher {
             case READY -> health(exchange, false, NodeHealth::ready);
             case REDUNDANT -> health(exchange, true, NodeHealth::redundant);
             case METRICS -> metrics.serve(exchange);
-            case INDEX -> exchange.answer(IndexPage.reply(gateway.options));
-            case KEYS, KEY, NONE -> throw new AssertionError("answered before it was dispatched: " + exchange);
+            case INDEX -> exchange.answer(IndexPage.reply(gateway.options, exchange.caller));
+            case KEYS, KEY -> keys.serve(exchange, target);
+            case SESSION, ACCESS_KEYS, ACCESS_KEY -> access.serve(exchange, target);
+            case LINKS, NONE -> throw new AssertionError("answered before it was dispatched: " + exchange);
         }
+    }
+
+    private static List<BucketInfo> readable(Caller caller, List<BucketInfo> buckets) {
+        return buckets.stream()
+                .filter(bucket -> caller.rights().allows(Right.READ, bucket.name()))
+                .toList();
     }
 
     private void file(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -205,7 +248,7 @@ final class Dispatcher {
             if (withRedundant) {
                 json.addProperty("redundant", health.redundant());
             }
-            exchange.answer(Reply.json(status, json));
+            exchange.answer(exchange.caller.isStranger() ? Reply.empty(status) : Reply.json(status, json));
         });
     }
 

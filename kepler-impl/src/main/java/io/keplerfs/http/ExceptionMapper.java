@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -66,6 +67,8 @@ final class ExceptionMapper {
                     .withField("versionId", version);
         } else if (failure instanceof InvalidRequestException) {
             return Problem.invalid(detail);
+        } else if (failure instanceof ForbiddenException) {
+            return Problem.forbidden(detail);
         } else if (failure instanceof CorruptFileException) {
             return new Problem(HttpResponseStatus.INTERNAL_SERVER_ERROR, "corrupt", "Corrupt", detail);
         }

@@ -1,6 +1,8 @@
 package io.keplerfs.http;
 
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.access.Caller;
+import io.keplerfs.access.SignedLink;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -8,12 +10,14 @@ import io.netty.handler.codec.http.HttpRequest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +37,17 @@ final class Exchange {
     private final Endpoint endpoint;
     private final long startedNanos;
     private final AtomicBoolean answered = new AtomicBoolean();
+
+    /** What the request asks for. {@link Admission} sets this and the next two fields. */
+    volatile RequestTarget target = RequestTarget.NONE;
+
+    volatile Caller caller = Caller.STRANGER;
+
+    /** The valid link that the request shows in place of a key. */
+    volatile @Nullable SignedLink link;
+
+    /** Whether the caller may make this request. */
+    volatile boolean admitted;
 
     /** Whether the last byte of the request was read. Set by the event loop before the request is served. */
     boolean requestEnded;
@@ -62,13 +77,14 @@ final class Exchange {
     }
 
     /** Address that the connection comes from. */
-    InetAddress caller() {
+    InetAddress address() {
         return ((InetSocketAddress) ctx.channel().remoteAddress()).getAddress();
     }
 
-    /** Address of this machine that the client connected to. */
-    InetAddress called() {
-        return ((InetSocketAddress) ctx.channel().localAddress()).getAddress();
+    /** Whether the connection comes from this machine. That gives no right, because it may be the connection of a proxy. */
+    boolean isFromThisMachine() {
+        return address().isLoopbackAddress()
+                || address().equals(((InetSocketAddress) ctx.channel().localAddress()).getAddress());
     }
 
     boolean isHead() {
@@ -127,10 +143,11 @@ final class Exchange {
 
     /** The caller that the {@link ConnectionBudget} charges for this request. Empty for a stranger. */
     String payer() {
-        return switch (endpoint) {
-            case LIVE, READY, REDUNDANT, INDEX, NONE -> "";
-            default -> "anonymous";
-        };
+        if (!admitted || endpoint.permission(request.method().name()).equals(Optional.of(Permission.PUBLIC))) {
+            return "";
+        }
+        // Those who got a link must not use up the share of its maker.
+        return link == null ? caller.id() : "links of " + caller.id();
     }
 
     /** Reserves memory until the request has ended, or refuses the request. */
@@ -172,9 +189,10 @@ final class Exchange {
         void accept(T result) throws Exception;
     }
 
-    /** Method and target for the log, without characters that could break a line. */
+    /** Method and target for the log, without the signature of a link and without characters that could break a line. */
     @Override
     public String toString() {
-        return RequestText.printable(request.method().name()) + " " + RequestText.printable(request.uri());
+        return RequestText.printable(request.method().name()) + " "
+                + RequestText.printable(request.uri().replaceAll("signature=[^&]*", "signature=..."));
     }
 }

@@ -4,6 +4,8 @@ import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.access.SignedLink;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -46,6 +48,11 @@ final class FileDownload {
 
     private void respond(Exchange exchange, FileSnapshot snapshot) throws RefusedRequestException {
         FileInfo file = snapshot.info();
+        SignedLink link = exchange.link;
+        if (link != null && !link.version().orElse(file.version()).equals(file.version())) {
+            exchange.fail(new NotFoundException("this link is for a version that was replaced. Ask for a new link"));
+            return;
+        }
         ReadConditions conditions = new ReadConditions(exchange.headers(), file);
         switch (conditions.verdict()) {
             case FAILED ->

@@ -20,6 +20,9 @@ final class GatewayContext {
     final ConnectionBudget budget;
     final GatewayMetrics metrics = new GatewayMetrics();
     final ExceptionMapper exceptions;
+    final BrowserGuard browsers;
+    final Admission admission;
+    final AuditLog audit;
 
     /** Whether the gateway is closing. Responses then close their connections. */
     volatile boolean draining;
@@ -37,6 +40,9 @@ final class GatewayContext {
         this.readers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());
         this.budget = new ConnectionBudget(limits.memoryBytes(), limits.connections(), options.nanoClock());
         this.exceptions = new ExceptionMapper(options.label(), nanoTime());
+        this.browsers = new BrowserGuard(options.access());
+        this.admission = new Admission(options.access(), browsers);
+        this.audit = new AuditLog(options);
     }
 
     GatewayLimits limits() {

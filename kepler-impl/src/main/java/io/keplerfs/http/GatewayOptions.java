@@ -26,6 +26,7 @@ import javax.net.ssl.SSLContext;
  * @param clusterMillis time of the cluster, from which clients make version ids
  * @param keys cluster secrets of the node, or empty if the gateway does not serve them
  * @param backups copies the metadata of the node to a file on its machine
+ * @param access who may call
  * @param limits sizes, counts and timeouts
  */
 public record GatewayOptions(
@@ -40,6 +41,7 @@ public record GatewayOptions(
         LongSupplier clusterMillis,
         Optional<ClusterKeys> keys,
         Function<Path, CompletableFuture<MetadataBackup>> backups,
+        GatewayAccess access,
         GatewayLimits limits) {
     public GatewayOptions {
         if (port < 0 || port > 65535) {

@@ -24,6 +24,8 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -174,7 +176,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         begun.attempt(() -> {
-            BodyReceiver receiver = dispatcher.begin(begun, this::roomAgain);
+            CompletableFuture<Optional<Problem>> checked = gateway.admission.check(begun);
+            begun.then(
+                    checked.isDone() ? checked : checked.thenApplyAsync(same -> same, ctx.executor()),
+                    refusal -> beginBody(begun, refusal));
+        });
+    }
+
+    private void beginBody(Exchange begun, Optional<Problem> refusal) {
+        if (begun != exchange) {
+            return; // the client has left while its key was checked
+        }
+        HttpRequest head = begun.request();
+        begun.attempt(() -> {
+            BodyReceiver receiver = dispatcher.begin(begun, refusal, this::roomAgain);
             body = receiver;
             if (HttpUtil.is100ContinueExpected(head)) {
                 ctx.writeAndFlush(new DefaultFullHttpResponse(
@@ -395,6 +410,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         reply.headers().set(HttpHeaderNames.DATE, gateway.date());
         reply.headers().set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
         reply.headers().set("X-Content-Type-Options", "nosniff");
+        gateway.browsers.addHeaders(answered, reply.headers());
         if (reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
                 && reply.status().code() != HttpResponseStatus.NOT_MODIFIED.code()) {
             reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.contentLength());
@@ -461,6 +477,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         exchange = null;
         body = null;
         unsentBytes = 0;
+        gateway.audit.record(answered, outcome);
         gateway.metrics.inFlight.decrement();
         gateway.metrics.requestEnded(
                 answered.endpoint(), answered.request().method(), outcome, answered.elapsedNanos());

@@ -214,7 +214,7 @@ final class Json {
         return json;
     }
 
-    private static <T> JsonArray array(List<T> values, Function<T, JsonObject> converter) {
+    static <T> JsonArray array(List<T> values, Function<T, JsonObject> converter) {
         JsonArray json = new JsonArray();
         values.forEach(value -> json.add(converter.apply(value)));
         return json;

@@ -1,70 +1,39 @@
 package io.keplerfs.http;
 
 import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.ClusterKeys;
-import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpUtil;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
+import java.util.Optional;
 
-/**
- * Serves {@code /v1/keys}, where callers on the node's machine change the cluster secrets. Responses contain only fingerprints.
- *
- * <p>The gateway has no passwords, so a login on the machine is the permission. Two callers on the machine act for others and
- * are refused: a proxy, which names them in its headers, and a browser, which names the web page in Origin except for a GET.
- */
+/** Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints. */
 final class KeysRoute {
-    /** Enough for a secret in its JSON. */
-    private static final int MAX_BODY_BYTES = 4 << 10;
-
-    private static final String JSON = "application/json";
-
     private final GatewayContext gateway;
 
     KeysRoute(GatewayContext gateway) {
         this.gateway = gateway;
     }
 
-    BodyReceiver begin(Exchange exchange, RequestTarget target) throws RefusedRequestException {
-        LocalOnly.require(exchange, "cluster keys are", "kepler keys");
+    /** Lists, uses or removes a secret. That waits for the disk, so a worker does it. */
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        HttpMethod method = exchange.request().method();
-        if (!method.equals(HttpMethod.POST)) {
-            int small = gateway.limits().smallBytes();
-            return new DiscardedBody(
-                    small,
-                    () -> exchange.attempt(() -> gateway.workers.run(() -> change(exchange, method, target.key()))));
-        }
-        long length = HttpUtil.getContentLength(exchange.request(), -1L);
-        if (length < 0 || length > MAX_BODY_BYTES) {
-            throw RefusedRequestException.invalid("a Content-Length of 0 to " + MAX_BODY_BYTES + " bytes is needed");
-        }
-        // A browser sends this type for the page of another site only after a CORS request, which the gateway refuses.
-        if (!JSON.equals(exchange.headers().get(HttpHeaderNames.CONTENT_TYPE))) {
-            throw RefusedRequestException.invalid("Content-Type must be " + JSON);
-        }
-        return new CollectedBody(
-                (int) length,
-                content -> exchange.attempt(() -> {
-                    String secret = secret(content);
-                    gateway.workers.run(() -> exchange.attempt(() -> {
-                        add(secret);
-                        answer(exchange);
-                    }));
-                }));
+        gateway.workers.run(() -> change(exchange, exchange.request().method(), target.key()));
     }
 
-    private void add(String secret) throws IOException, RefusedRequestException {
+    void add(Exchange exchange, JsonObject body) throws RefusedRequestException {
+        String secret = AccessJson.required(body, "secret");
+        gateway.workers.run(() -> exchange.attempt(() -> {
+            answer(exchange, Optional.of(add(secret)));
+        }));
+    }
+
+    private ClusterKeys.Key add(String secret) throws IOException, RefusedRequestException {
         try {
-            keys().add(secret);
+            return keys().add(secret);
         } catch (IllegalStateException startedWithout) {
             throw new PreconditionFailedException(String.valueOf(startedWithout.getMessage()));
         }
@@ -77,7 +46,7 @@ final class KeysRoute {
             } else if (method.equals(HttpMethod.DELETE)) {
                 keys().remove(fingerprint);
             }
-            answer(exchange);
+            answer(exchange, Optional.empty());
         });
     }
 
@@ -89,7 +58,8 @@ final class KeysRoute {
     }
 
     /** Answers every call with the list of all keys. */
-    private void answer(Exchange exchange) throws RefusedRequestException {
+    private void answer(Exchange exchange, Optional<ClusterKeys.Key> added)
+            throws IOException, RefusedRequestException {
         JsonArray list = new JsonArray();
         for (ClusterKeys.Key key : keys().list()) {
             JsonObject json = new JsonObject();
@@ -100,22 +70,7 @@ final class KeysRoute {
         }
         JsonObject all = new JsonObject();
         all.add("keys", list);
+        added.ifPresent(key -> all.addProperty("added", key.fingerprint()));
         exchange.answer(Reply.json(all));
-    }
-
-    private static String secret(byte[] content) throws RefusedRequestException {
-        try {
-            JsonElement json = JsonParser.parseString(new String(content, StandardCharsets.UTF_8));
-            return Stream.of(json)
-                    .filter(JsonElement::isJsonObject)
-                    .map(found -> found.getAsJsonObject().get("secret"))
-                    .filter(found -> found != null && found.isJsonPrimitive())
-                    .findFirst()
-                    .orElseThrow(() -> RefusedRequestException.invalid("the body must be {\"secret\":\"...\"}"))
-                    .getAsString();
-        } catch (JsonParseException notJson) {
-            // The message of this exception repeats the body, and with it the secret.
-            throw RefusedRequestException.invalid("the body is not JSON. It must be {\"secret\":\"...\"}");
-        }
     }
 }

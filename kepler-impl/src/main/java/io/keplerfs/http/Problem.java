@@ -33,6 +33,15 @@ record Problem(
         return new Problem(HttpResponseStatus.BAD_REQUEST, "invalid-request", "Invalid request", detail);
     }
 
+    static Problem unauthorized(String detail) {
+        return new Problem(HttpResponseStatus.UNAUTHORIZED, "unauthorized", "Unauthorized", detail)
+                .withHeader("WWW-Authenticate", "Basic realm=\"keplerfs\", Bearer");
+    }
+
+    static Problem forbidden(String detail) {
+        return new Problem(HttpResponseStatus.FORBIDDEN, "forbidden", "Forbidden", detail);
+    }
+
     static Problem preconditionFailed(String detail) {
         return new Problem(
                 HttpResponseStatus.PRECONDITION_FAILED, "precondition-failed", "Precondition failed", detail);

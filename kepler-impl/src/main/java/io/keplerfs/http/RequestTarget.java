@@ -2,6 +2,7 @@ package io.keplerfs.http;
 
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +21,14 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
 
     /** See {@link io.keplerfs.KeplerCluster#createBucketAsync}. */
     private static final Pattern BUCKET_NAME = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+
+    /** The target of a request until it is parsed. */
+    static final RequestTarget NONE = new RequestTarget(Endpoint.NONE, "", "", new QueryParameters(Map.of()));
+
+    /** This target with names that were not in the path, for the audit log. */
+    RequestTarget about(String otherBucket, String otherKey) {
+        return new RequestTarget(endpoint, otherBucket, otherKey, query);
+    }
 
     static Endpoint endpointOf(String target) {
         return Endpoint.of(path(target));
@@ -54,6 +63,11 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
         }
         // Many clients remove the path segments "." and "..", so these keys come as a parameter.
         Optional<String> parameter = name.isEmpty() ? query.text(KEY) : Optional.empty();
+        if (parameter.filter(text -> !text.equals(".") && !text.equals("..")).isPresent()) {
+            // Any other key would get round the rules that a proxy has for paths.
+            throw RefusedRequestException.invalid(
+                    "the parameter key takes only . and .. Write every other key in the path");
+        }
         return parameter.isPresent()
                 ? new RequestTarget(endpoint, bucket, key(parameter.get()), query.without(KEY))
                 : new RequestTarget(endpoint, bucket, key(name), query);
@@ -63,7 +77,7 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
         return RequestText.parse(name, encoded, PercentEncoding::decode);
     }
 
-    private static String bucket(String name) throws RefusedRequestException {
+    static String bucket(String name) throws RefusedRequestException {
         if (!BUCKET_NAME.matcher(name).matches()) {
             throw RefusedRequestException.invalid(
                     "'" + RequestText.printable(name) + "' is not a bucket name. It needs "
@@ -72,7 +86,7 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
         return name;
     }
 
-    private static String key(String key) throws RefusedRequestException {
+    static String key(String key) throws RefusedRequestException {
         int bytes = PercentEncoding.utf8(key).length;
         if (bytes < 1 || bytes > KEY_BYTES) {
             throw RefusedRequestException.invalid("the key has " + bytes + " bytes of UTF-8. Allowed are 1 to "

@@ -39,11 +39,11 @@ final class ViewRoutes {
         change(exchange, node(target.key()), views::evictAsync);
     }
 
-    /** Forces a view. Allowed only from the node's machine, because a forced view can lose data. */
+    /** Forces a view. The caller must confirm that this can lose data. */
     void force(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
         query.allowOnly("survivors", "accept-data-loss");
-        LocalOnly.require(exchange, "forcing a view is", "kepler force-view");
+
         if (!query.text("accept-data-loss").filter("true"::equals).isPresent()) {
             throw RefusedRequestException.invalid(
                     "a forced view loses the data that only the lost nodes had. Read docs/operations.md first, "

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -101,9 +102,14 @@ final class ClusterSecrets implements ClusterKeys {
 
     @Override
     public Key add(String secret) throws IOException {
-        if (secret.length() < Keyring.MIN_SECRET_CHARACTERS) {
-            throw new IllegalArgumentException("the new secret has " + secret.length()
-                    + " characters. It needs at least " + Keyring.MIN_SECRET_CHARACTERS);
+        Optional<String> weak = new Keyring(List.of(secret)).weakness();
+        if (weak.isPresent()) {
+            throw new IllegalArgumentException(weak.get());
+        } else if (!secret.matches("[^,\\s][^,\\v]{0,1022}[^,\\s]")) {
+            // Commands could not derive the root key from it.
+            throw new IllegalArgumentException(
+                    "CLUSTER_SECRET cannot hold this secret. It needs one line of up to 1024 characters, "
+                            + "without a comma and without a space at either end");
         }
         String fingerprint = Keyring.fingerprint(secret);
         synchronized (lock) {

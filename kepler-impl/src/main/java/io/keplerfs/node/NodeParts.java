@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerEvent;
+import io.keplerfs.access.SignedLink;
 import io.keplerfs.files.ApplicationCalls;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.NodeContext;
@@ -86,6 +87,7 @@ public final class NodeParts {
      * @param workers threads for hashing and for streams of the application
      * @param limits sizes and buffers
      * @param calls running calls of the application
+     * @param links signs the links of the application
      * @param callbacks executor that completes the futures of the application
      */
     public record Environment(
@@ -98,6 +100,7 @@ public final class NodeParts {
             NodeContext.Workers workers,
             NodeContext.Limits limits,
             ApplicationCalls calls,
+            SignedLink.Signer links,
             Executor callbacks) {}
 
     /**
@@ -198,6 +201,7 @@ public final class NodeParts {
                         rpc,
                         views,
                         id -> members.find(id).map(MemberInfo::label).orElse("")),
+                environment.links(),
                 environment.callbacks());
         new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
         GarbageCollector collector = new GarbageCollector(
@@ -260,7 +264,11 @@ public final class NodeParts {
                 ViewMember.of(self),
                 replication,
                 new ClusterFounding.Rules(
-                        local.seeds(), environment.membership()::seeds, policy.expectedNodes(), policy.foundAfter()),
+                        local.seeds(),
+                        environment.membership()::seeds,
+                        policy.expectedNodes(),
+                        policy.foundAfter(),
+                        local.keys().weakness()),
                 environment.membership()::cardChanged));
         environment.membership().start(local, members);
         environment.loop().execute(() -> {

@@ -10,6 +10,7 @@ import io.keplerfs.files.ApplicationCalls;
 import io.keplerfs.files.AsyncSemaphore;
 import io.keplerfs.files.ChunkBufferPool;
 import io.keplerfs.files.NodeContext;
+import io.keplerfs.http.GatewayAccess;
 import io.keplerfs.http.GatewayLimits;
 import io.keplerfs.http.GatewayOptions;
 import io.keplerfs.http.HttpGateway;
@@ -19,6 +20,7 @@ import io.keplerfs.loop.ClusterTime;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
@@ -137,9 +139,21 @@ final class NodeStartup {
                 .orElseGet(() -> new SwimMembership(System::nanoTime, random)));
         ClusterSecrets secrets = ClusterSecrets.open(store, options.clusterSecrets());
         warnIfInsecure(secrets);
+        LateBound<NodeParts> built = new LateBound<>();
+        NodeAccess access = new NodeAccess(options, secrets.ring(), loop, built);
         NodeParts parts = new NodeParts(
                 new NodeParts.Environment(
-                        loop, store, clock, transport, membership, listeners, workers, limits(), calls, callbacks),
+                        loop,
+                        store,
+                        clock,
+                        transport,
+                        membership,
+                        listeners,
+                        workers,
+                        limits(),
+                        calls,
+                        access,
+                        callbacks),
                 new NodeParts.Policy(
                         new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners()),
                         options.rebalanceBytesPerSecond(),
@@ -147,6 +161,8 @@ final class NodeStartup {
                         options.expectedNodes(),
                         options.foundAfter()));
 
+        built.set(parts);
+        checkStrength(secrets.ring(), parts.views().ownership().isPresent());
         int transferPort = transport.start(
                 new Transport.Local(
                         store.nodeId(),
@@ -158,11 +174,12 @@ final class NodeStartup {
         int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
         closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
         closeStack.add(() -> calls.drain(DRAIN_TIMEOUT));
-        int httpPort = startGateway(parts, membership, secrets, backups);
+        int httpPort = startGateway(parts, membership, secrets, backups, access.forGateway(host, membership));
         NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         MemberInfo self = self(store, address);
         parts.start(self, options.replicationFactor(), local(store, self, secrets));
         secrets.onChange(ring -> {
+            access.use(ring);
             transport.use(ring);
             membership.use(ring);
         });
@@ -173,8 +190,10 @@ final class NodeStartup {
                 httpPort,
                 gossipPort,
                 transferPort);
-        return new EmbeddedNode(
+        KeplerNode node = new EmbeddedNode(
                 store.nodeId(), options, address, parts.cluster(), secrets, parts.status(), backups, closeStack);
+        node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
+        return node;
     }
 
     private Store openStore() throws IOException {
@@ -268,7 +287,8 @@ final class NodeStartup {
                 TombstoneSweep.AGE);
     }
 
-    private int startGateway(NodeParts parts, Membership membership, ClusterSecrets secrets, Backups backups)
+    private int startGateway(
+            NodeParts parts, Membership membership, ClusterSecrets secrets, Backups backups, GatewayAccess access)
             throws IOException {
         if (options.httpPort() == KeplerOptions.NO_HTTP) {
             return 0;
@@ -286,6 +306,7 @@ final class NodeStartup {
                 time::millis,
                 Optional.of(secrets),
                 backups::start,
+                access,
                 GatewayLimits.defaults());
         return closeStack
                 .add(HttpGateway.start(
@@ -342,6 +363,21 @@ final class NodeStartup {
                 options.probeTimeout(),
                 random,
                 threads.of("gossip"));
+    }
+
+    /** An existing cluster keeps its weak secret, and takes new nodes with it. But no node founds a cluster with one. */
+    private void checkStrength(Keyring secrets, boolean isMember) {
+        secrets.weakness().ifPresent(weak -> {
+            if (!isMember && options.seeds().isEmpty()) {
+                throw new IllegalArgumentException("no cluster is founded, because " + weak);
+            }
+            log.warn(
+                    "{}. {}",
+                    weak,
+                    isMember
+                            ? "'kepler keys --help' says how to change it"
+                            : "This node can join a cluster with it, but founds none");
+        });
     }
 
     private void warnIfInsecure(ClusterSecrets secrets) {

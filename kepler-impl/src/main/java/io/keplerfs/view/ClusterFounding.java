@@ -42,9 +42,19 @@ public final class ClusterFounding {
      * @param known returns what the membership knows of them, see {@link Membership#seeds}. Thread-safe
      * @param expectedNodes number of nodes that must have met, 0 for a majority of the seeds
      * @param foundAfter time after which silent seeds are no longer waited for, if no number is expected
+     * @param obstacle why this node may only join a cluster, if so
      */
     public record Rules(
-            List<String> seeds, Supplier<List<Membership.Seed>> known, int expectedNodes, Duration foundAfter) {}
+            List<String> seeds,
+            Supplier<List<Membership.Seed>> known,
+            int expectedNodes,
+            Duration foundAfter,
+            Optional<String> obstacle) {
+        public Rules(
+                List<String> seeds, Supplier<List<Membership.Seed>> known, int expectedNodes, Duration foundAfter) {
+            this(seeds, known, expectedNodes, foundAfter, Optional.empty());
+        }
+    }
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
@@ -151,6 +161,11 @@ public final class ClusterFounding {
     }
 
     private void elect() {
+        if (rules.obstacle().isPresent()) {
+            progress = "waiting for a seed with a cluster and the same secret. This node founds none, because "
+                    + rules.obstacle().get();
+            return;
+        }
         if (rules.seeds().isEmpty() && rules.expectedNodes() <= 1) {
             found();
             return;

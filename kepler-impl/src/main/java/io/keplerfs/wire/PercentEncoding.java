@@ -98,4 +98,17 @@ public enum PercentEncoding {
                 || (character >= '0' && character <= '9')
                 || plainMarks.indexOf(character) >= 0;
     }
+
+    /**
+     * Spells the key of a file as the end of a URL. Many clients remove the path segments {@code .} and {@code ..} even if they are
+     * escaped. A key with such a segment therefore has its slashes escaped, which makes it a single segment. The keys {@code .} and
+     * {@code ..} themselves become the query parameter {@code key}.
+     */
+    public static String ofKey(String key) {
+        if (key.equals(".") || key.equals("..")) {
+            return "?key=" + key;
+        }
+        String segments = "/" + key + "/";
+        return (segments.contains("/./") || segments.contains("/../") ? COMPONENT : PATH).encode(key);
+    }
 }

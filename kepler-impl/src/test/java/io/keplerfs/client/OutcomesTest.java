@@ -48,7 +48,7 @@ class OutcomesTest {
         "500, internal, UnavailableException",
         "503, unavailable, UnavailableException",
         "507, no-space, UnavailableException",
-        "401, unauthorized, UnavailableException",
+        "401, unauthorized, ForbiddenException",
         "408, timeout, UnavailableException"
     })
     void aReadFailsWithTheOutcomeAndTheMessageOfTheGateway(int status, String type, String exception) {

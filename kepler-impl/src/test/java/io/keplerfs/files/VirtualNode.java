@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static org.mockito.Mockito.mock;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.access.SignedLink;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.memory.MemoryStore;
@@ -175,6 +176,7 @@ final class VirtualNode {
                     noStatus(),
                     mock(ClusterViews.class),
                     mock(ClusterRepair.class),
+                    SignedLink.Signer.NONE,
                     Runnable::run);
             new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
             audit = new ManifestAudit(

@@ -73,7 +73,8 @@ class BoundsTest {
         }
         assertThat(heads).allMatch(head -> head.startsWith("HTTP/1.1 200 ") || head.contains("Retry-After: 1"));
 
-        await().atMost(PATIENCE).until(() -> http.get("/v1/files/box/large").body().length == 20 << 20);
+        var sameCaller = http.to("/v1/files/box/large").removeHeader("Authorization");
+        await().atMost(PATIENCE).until(() -> http.send(sameCaller).body().length == 20 << 20);
         awaitEviction(http);
     }
 

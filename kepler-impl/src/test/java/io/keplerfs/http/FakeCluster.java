@@ -12,6 +12,7 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
@@ -175,6 +176,11 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
     @Override
     public Subscription onEvent(KeplerListener listener) {
         return () -> {};
+    }
+
+    @Override
+    public AccessKeys accessKeys() {
+        throw new UnsupportedOperationException("tests of access keys use real nodes");
     }
 
     @Override

@@ -2,9 +2,15 @@ package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.keplerfs.Credentials;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.access.Authenticator;
+import io.keplerfs.access.KeyCache;
 import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Measure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import okhttp3.MediaType;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
@@ -27,6 +34,8 @@ import okhttp3.Response;
 
 /** Runs a gateway on a free port with a fake cluster, which has the bucket {@code box}, and two kinds of clients. */
 final class GatewayFixture implements AutoCloseable {
+    static final Credentials ADMIN = Credentials.of("admin", "a".repeat(32));
+
     final FakeCluster cluster = new FakeCluster();
     final FakeKeys keys = new FakeKeys();
     final FakeBucket bucket = cluster.bucket("box");
@@ -71,12 +80,27 @@ final class GatewayFixture implements AutoCloseable {
                 System::currentTimeMillis,
                 Optional.of(keys),
                 backups,
+                access(),
                 limits);
     }
 
-    /** Starts a request to a path. */
+    /** An open gateway, which also answers to the names in handwritten requests. It has no stored keys. */
+    private static GatewayAccess access() {
+        Authenticator authenticator = new Authenticator(
+                new KeyCache(new SimProcess(new SimLoop(0), 0), CompletableFuture::new),
+                InstantSource.system(),
+                Optional::empty,
+                true);
+        authenticator.useAdminKey(ADMIN, Path.of("/nowhere/admin.key"));
+        return new GatewayAccess(
+                HttpAccess.DEFAULT.withHosts(List.of("x")), authenticator, "http", "127.0.0.1", Stream::empty);
+    }
+
+    /** Starts a request of an operator to a path. */
     Request.Builder to(String path) {
-        return new Request.Builder().url("http://127.0.0.1:" + gateway.port() + path);
+        return new Request.Builder()
+                .url("http://127.0.0.1:" + gateway.port() + path)
+                .header("Authorization", "Bearer " + ADMIN.bearerToken());
     }
 
     /** A response with its whole body. */

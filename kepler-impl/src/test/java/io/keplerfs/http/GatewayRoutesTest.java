@@ -78,13 +78,11 @@ class GatewayRoutesTest {
     }
 
     @Test
-    void onlyDirectCallersOnTheSameMachineCanForceAView() throws IOException {
+    void onlyOperatorsCanForceAView() throws IOException {
         String force = "/v1/cluster/force-view?survivors=node-a&accept-data-loss=true";
-        for (String header : List.of("X-Forwarded-For", "Forwarded", "Origin")) {
-            Answer refused = http.send(http.to(force).header(header, "10.1.1.1").post(RequestBody.EMPTY));
-            assertThat(refused.status()).as(header).isEqualTo(403);
-            assertThat(refused.detail()).contains(header, "kepler force-view");
-        }
+        assertThat(http.send(http.to(force).removeHeader("Authorization").post(RequestBody.EMPTY))
+                        .status())
+                .isEqualTo(401);
         assertThat(http.cluster.views.changes()).isEmpty();
 
         assertThat(http.send(http.to(force).post(RequestBody.EMPTY)).status()).isEqualTo(200);

@@ -1,21 +1,15 @@
 package io.keplerfs.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.http.GatewayFixture.Answer;
 import io.keplerfs.spi.Keyring;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import okhttp3.MediaType;
 import okhttp3.Request;
 import okhttp3.RequestBody;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class KeysRouteTest {
     private static final String OLD = Keyring.fingerprint("the old secret");
@@ -75,7 +69,8 @@ class KeysRouteTest {
             assertThat(answer.status()).as(wrong).isEqualTo(400);
             assertThat(answer.detail()).doesNotContain("oops", "mine");
         }
-        assertThat(http.send(post("{\"secret\":\"" + "x".repeat(5000) + "\"}")).status())
+        assertThat(http.send(post("{\"secret\":\"" + "x".repeat(20_000) + "\"}"))
+                        .status())
                 .isEqualTo(400);
         assertThat(http.send(key("PUT", "nonsense")).status()).isEqualTo(400);
         assertThat(http.keys.secrets).containsExactly("the old secret");
@@ -90,37 +85,7 @@ class KeysRouteTest {
         assertThat(http.send(plain).status()).isEqualTo(400);
         Answer answer = http.send(post("{\"secret\":\"the new secret\"}").header("Origin", "http://evil.example"));
         assertThat(answer.status()).isEqualTo(403);
-        assertThat(answer.problem()).isEqualTo("forbidden");
+        assertThat(answer.problem()).isEqualTo("foreign-page");
         assertThat(http.keys.secrets).containsExactly("the old secret");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"Forwarded", "X-Forwarded-For", "Via"})
-    void aProxyOnTheSameMachineIsRefused(String header) throws Exception {
-        Answer answer = http.send(http.to("/v1/keys").header(header, "10.1.1.1"));
-
-        assertThat(answer.status()).isEqualTo(403);
-        assertThat(answer.text()).doesNotContain(OLD);
-    }
-
-    @Test
-    void onlyCallersOnThisMachineAreServed() throws Exception {
-        InetAddress here = address("10.1.1.1");
-        assertThatCode(() -> LocalOnly.require(
-                        address("127.0.0.1"),
-                        address("127.0.0.1"),
-                        Reply.newHeaders(),
-                        "cluster keys are",
-                        "kepler keys"))
-                .doesNotThrowAnyException();
-        assertThatCode(() -> LocalOnly.require(here, here, Reply.newHeaders(), "cluster keys are", "kepler keys"))
-                .doesNotThrowAnyException();
-        assertThatThrownBy(() -> LocalOnly.require(
-                        address("10.1.1.2"), here, Reply.newHeaders(), "cluster keys are", "kepler keys"))
-                .isInstanceOf(RefusedRequestException.class);
-    }
-
-    private static InetAddress address(String literal) throws UnknownHostException {
-        return InetAddress.getByName(literal);
     }
 }

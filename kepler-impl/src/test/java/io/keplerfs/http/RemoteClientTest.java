@@ -10,7 +10,6 @@ import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
 import io.keplerfs.CorruptFileException;
-import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -56,7 +55,7 @@ class RemoteClientTest {
     private final GatewayFixture fixture = new GatewayFixture();
     private final KeplerCluster remote = RemoteCluster.connect(
             List.of(URI.create("http://127.0.0.1:" + fixture.gateway.port())),
-            Credentials.NONE,
+            GatewayFixture.ADMIN,
             RemoteClientTest::thread,
             RemoteClientTest::thread,
             System::nanoTime,

@@ -61,13 +61,14 @@ class LayersTest {
         layers.put("tcp", List.of("wire"));
         layers.put("disk", List.of("wire"));
         layers.put("memory", List.of("wire"));
+        layers.put("access", List.of("loop", "wire"));
         layers.put("register", pure);
         layers.put("view", with(pure, "register"));
         layers.put("replication", with(pure, "register", "view"));
         layers.put("repair", with(pure, "register", "view", "replication"));
-        layers.put("files", with(pure, "register", "view", "replication", "repair"));
-        layers.put("http", List.of("wire"));
-        layers.put("client", List.of("wire", "listen", "tls"));
+        layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
+        layers.put("http", List.of("access", "wire"));
+        layers.put("client", List.of("access", "wire", "listen", "tls"));
         return layers;
     }
 
@@ -159,8 +160,8 @@ class LayersTest {
         classes()
                 .that(resideInAnyPackage(API_PACKAGES))
                 .should()
-                .onlyDependOnClassesThat(
-                        resideInAnyPackage(API_PACKAGES).or(resideInAnyPackage("java..", "org.jspecify..")))
+                .onlyDependOnClassesThat(resideInAnyPackage(API_PACKAGES)
+                        .or(resideInAnyPackage("java..", "javax.crypto..", "org.jspecify..")))
                 .check(MAIN);
     }
 

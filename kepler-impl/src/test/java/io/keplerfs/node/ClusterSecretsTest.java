@@ -14,9 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ClusterSecretsTest {
-    private static final String OLD = "the old secret";
-    private static final String NEW = "the new secret";
-    private static final String OTHER = "another secret";
+    private static final String OLD = "the old secret of the cluster";
+    private static final String NEW = "the new secret of the cluster";
+    private static final String OTHER = "another secret of the cluster";
 
     private final Store store = InMemoryNetwork.create().newStore();
 
@@ -106,9 +106,10 @@ class ClusterSecretsTest {
                 .hasMessageContaining("add it first");
         assertThatThrownBy(() -> keys.add("short"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("12");
+                .hasMessageContaining("at least 20");
+        assertThatThrownBy(() -> keys.add(NEW + ", and more")).hasMessageContaining("comma");
         for (int i = 1; i < Keyring.MAX_SECRETS; i++) {
-            keys.add("one of too many " + i);
+            keys.add("one of far too many secrets " + i);
         }
         assertThatThrownBy(() -> keys.add("the last straw")).isInstanceOf(IllegalArgumentException.class);
         assertThat(startWith(OLD).ring().secrets()).hasSize(Keyring.MAX_SECRETS);

@@ -23,6 +23,7 @@ abstract class ClientCommand implements Callable<Integer> {
             names = "--url",
             paramLabel = "URL[,URL...]",
             description = "HTTP addresses of one or more nodes. If one does not answer, the next is tried. "
+                    + "The key is KEPLER_KEY, else the root key of CLUSTER_SECRET. "
                     + "For https, KEPLER_CA_FILE names the PEM file of a private authority. "
                     + "Default: " + DEFAULT_NODE + ".")
     private String url = "";
@@ -37,10 +38,10 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     @Override
-    public final Integer call() throws IOException {
+    public Integer call() throws IOException {
         check();
         try (KeplerCluster cluster = environment.connector().connect(urls(url, environment))) {
-            return runToCode(cluster, outputOptions.on(environment));
+            return runToCode(cluster, output());
         }
     }
 
@@ -57,6 +58,10 @@ abstract class ClientCommand implements Callable<Integer> {
 
     abstract ExitCode run(KeplerCluster cluster, Output output) throws IOException;
 
+    Output output() {
+        return outputOptions.on(environment);
+    }
+
     CommandEnvironment environment() {
         return environment;
     }
@@ -72,7 +77,10 @@ abstract class ClientCommand implements Callable<Integer> {
         String host = variables.getOrDefault("BIND_HOST", "");
         String port = variables.getOrDefault("HTTP_PORT", "");
         boolean everywhere = host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
-        String scheme = variables.getOrDefault("HTTP_TLS_CERT", "").isEmpty() ? "http://" : "https://";
+        String scheme = (variables.getOrDefault("HTTP_TLS_CERT", "") + variables.getOrDefault("HTTP_TLS_CERT_FILE", ""))
+                        .isEmpty()
+                ? "http://"
+                : "https://";
         return scheme + (everywhere ? "127.0.0.1" : host.contains(":") ? "[" + host + "]" : host) + ":"
                 + (port.isEmpty() ? "3000" : port);
     }

@@ -17,19 +17,20 @@ public final class Conversions {
 
     /** Converts a duration such as {@code 500ms}, {@code 15s}, {@code 2m} or {@code 1h}. */
     static final class TimeConverter implements ITypeConverter<Duration> {
-        private static final Pattern TIME = Pattern.compile("(\\d{1,9})(ms|s|m|h)");
+        private static final Pattern TIME = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
         @Override
         public Duration convert(String word) {
             Matcher time = TIME.matcher(word);
             if (!time.matches()) {
-                throw new TypeConversionException("'" + word + "' is no time. Write it as 500ms, 15s, 2m or 1h");
+                throw new TypeConversionException("'" + word + "' is no time. Write it as 500ms, 15s, 2m, 1h or 7d");
             }
             long number = Long.parseLong(time.group(1));
             return switch (time.group(2)) {
                 case "ms" -> Duration.ofMillis(number);
                 case "s" -> Duration.ofSeconds(number);
                 case "m" -> Duration.ofMinutes(number);
+                case "d" -> Duration.ofDays(number);
                 default -> Duration.ofHours(number);
             };
         }

@@ -1,44 +1,45 @@
 package io.keplerfs.cli.commands;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import com.google.gson.Gson;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
-import java.io.BufferedReader;
+import io.keplerfs.values.Secrets;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Shows and changes the cluster secrets of a node on this machine: {@code kepler keys}. */
+/** Shows and changes the cluster secrets of one node: {@code kepler keys}. */
 @Command(
         name = "keys",
-        description = "Shows or changes the cluster secrets of a running node on this machine.",
+        description =
+                "Makes a cluster secret, or shows and changes those of one running node. For keys of clients see 'access'.",
         footer = {
+            "",
+            "  (umask 077; kepler keys new > new-secret.txt)   make a secret, which needs no node",
             "",
             "To change the secret without downtime, run each step on every node before the next step:",
             "  kepler keys add < new-secret.txt   accept the secret in the first line of standard input",
             "  kepler keys use 3f2a81c0           use the new secret",
-            "  kepler keys remove 91d04be7        reject the old secret",
+            "  kepler keys remove 91d04be7        reject the old secret. Call with the new one from here on",
             "  kepler keys list                   show fingerprints (secrets are never shown)"
         })
-public final class KeysCommand extends LocalNodeCommand {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final String PATH = "/v1/keys";
+public final class KeysCommand extends ClientCommand {
 
-    enum Action {
-        list,
-        add,
-        use,
-        remove
-    }
-
-    @Parameters(index = "0", paramLabel = "list|add|use|remove", defaultValue = "list", description = "Default: list.")
-    private Action action = Action.list;
+    @Parameters(
+            index = "0",
+            paramLabel = "list|new|add|use|remove",
+            defaultValue = "list",
+            description = "Default: list.")
+    private String action = "list";
 
     @Parameters(
             index = "1",
@@ -51,9 +52,24 @@ public final class KeysCommand extends LocalNodeCommand {
         super(environment);
     }
 
+    /** Making a secret needs neither a node nor a key. */
     @Override
-    HttpRequest request() throws IOException {
-        boolean named = action == Action.use || action == Action.remove;
+    public Integer call() throws IOException {
+        if (!action.equals("new")) {
+            return super.call();
+        }
+        check();
+        String secret = Secrets.random(new SecureRandom());
+        output().result(() -> secret, () -> BucketsCommand.named("secret", secret));
+        return ExitCode.OK.code();
+    }
+
+    @Override
+    void check() {
+        if (!List.of("list", "new", "add", "use", "remove").contains(action)) {
+            throw new IllegalArgumentException("the action must be list, new, add, use or remove");
+        }
+        boolean named = action.equals("use") || action.equals("remove");
         if (named ? !fingerprint.matches("[0-9a-f]{8}") : !fingerprint.isEmpty()) {
             throw new IllegalArgumentException(
                     named
@@ -63,49 +79,32 @@ public final class KeysCommand extends LocalNodeCommand {
                                     + "' takes no argument. A secret is not given on the command line, where other "
                                     + "users see it");
         }
-        HttpRequest.Builder request = HttpRequest.newBuilder().timeout(TIMEOUT);
-        return switch (action) {
-            case list -> request.uri(uri(PATH)).GET().build();
-            case add ->
-                request.uri(uri(PATH))
-                        .header("Content-Type", "application/json")
-                        .POST(BodyPublishers.ofString(body()))
-                        .build();
-            case use ->
-                request.uri(uri(PATH + "/" + fingerprint))
-                        .PUT(BodyPublishers.noBody())
-                        .build();
-            case remove -> request.uri(uri(PATH + "/" + fingerprint)).DELETE().build();
-        };
-    }
-
-    private String body() throws IOException {
-        if (environment().terminal()) {
-            environment().err().println("Type the new secret. It is visible, so better pipe it in:");
-        }
-        String line = new BufferedReader(new InputStreamReader(environment().in(), StandardCharsets.UTF_8)).readLine();
-        if (line == null || line.isEmpty()) {
-            throw new IllegalArgumentException("no secret came on standard input");
-        }
-        JsonObject json = new JsonObject();
-        json.addProperty("secret", line);
-        return json.toString();
     }
 
     @Override
-    String text(JsonObject answer) {
-        JsonArray keys = answer.getAsJsonArray("keys");
-        if (keys.isEmpty()) {
-            return "no cluster secret: gossip is not encrypted";
+    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        ClusterKeys keys = NodeMaintenance.of(cluster).keys();
+        if (action.equals("add")) {
+            keys.add(environment().readSecret());
+        } else if (action.equals("use")) {
+            keys.use(fingerprint);
         }
+        // The list comes before a removal, which may end the root key of this command.
+        List<ClusterKeys.Key> known = new ArrayList<>(keys.list());
+        if (action.equals("remove")) {
+            keys.remove(fingerprint);
+            known.removeIf(key -> key.fingerprint().equals(fingerprint));
+        }
+        output.result(() -> text(known), () -> new Gson().toJsonTree(Map.of("keys", known)));
+        return ExitCode.OK;
+    }
+
+    private static String text(List<ClusterKeys.Key> keys) {
         Table table = new Table("FINGERPRINT", "", "FROM");
-        keys.forEach(entry -> {
-            JsonObject key = entry.getAsJsonObject();
-            table.row(
-                    key.get("fingerprint").getAsString(),
-                    key.get("primary").getAsBoolean() ? "used" : "accepted",
-                    key.get("configured").getAsBoolean() ? "CLUSTER_SECRET" : "added at run time");
-        });
-        return table.toString();
+        keys.forEach(key -> table.row(
+                key.fingerprint(),
+                key.primary() ? "used" : "accepted",
+                key.configured() ? "CLUSTER_SECRET" : "added at run time"));
+        return keys.isEmpty() ? "no cluster secret: files are open, and nothing is encrypted" : table.toString();
     }
 }

@@ -1,16 +1,16 @@
 package io.keplerfs.cli.console;
 
-import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +49,18 @@ public record CommandEnvironment(
         variables = Map.copyOf(variables);
     }
 
+    /** Reads a secret from the first line of standard input, because other users can see a command line. */
+    public String readSecret() throws IOException {
+        if (terminal) {
+            err.println("Type the secret. It is visible, so better pipe it in:");
+        }
+        String line = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
+        if (line == null || line.isEmpty()) {
+            throw new IllegalArgumentException("no secret came on standard input");
+        }
+        return line;
+    }
+
     /** Returns the environment of this process. */
     public static CommandEnvironment system() {
         return new CommandEnvironment(
@@ -57,18 +69,8 @@ public record CommandEnvironment(
                 System.out,
                 System.err,
                 isTerminal(System.console()),
-                urls -> KeplerCluster.connect(urls, withTrust(Credentials.NONE, System.getenv())),
+                KeplerCluster::connect,
                 KeplerNode::start);
-    }
-
-    /** Trusts the authority that the user names, else the certificate of the node with the same environment. */
-    private static Credentials withTrust(Credentials credentials, Map<String, String> variables) {
-        return Stream.of("KEPLER_CA_FILE", "HTTP_TLS_CERT")
-                .map(name -> variables.getOrDefault(name, ""))
-                .filter(file -> !file.isEmpty())
-                .findFirst()
-                .map(file -> credentials.trusting(Path.of(file)))
-                .orElse(credentials);
     }
 
     /**

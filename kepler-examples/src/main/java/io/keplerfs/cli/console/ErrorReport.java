@@ -1,6 +1,7 @@
 package io.keplerfs.cli.console;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -8,6 +9,8 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -38,7 +41,8 @@ public final class ErrorReport
     @Override
     public int handleParseException(ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
-        err.println(command.getCommandSpec().qualifiedName() + ": " + failure.getMessage());
+        err.println(
+                command.getCommandSpec().qualifiedName() + ": " + Visible.text(String.valueOf(failure.getMessage())));
         List<String> suggestions =
                 failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         err.println((suggestions.isEmpty() ? "" : "Did you mean " + String.join(" or ", suggestions) + "? ") + "See '"
@@ -52,16 +56,18 @@ public final class ErrorReport
             object.addProperty("error", ExitCode.of(failure).name().toLowerCase(Locale.ROOT));
             object.addProperty("exitCode", ExitCode.of(failure).code());
             object.addProperty("message", whatHappened(failure));
-            err.println(object);
+            err.println(Visible.text(object.toString()));
         } else {
-            err.println(command.getCommandSpec().qualifiedName() + ": " + whatHappened(failure));
+            err.println(command.getCommandSpec().qualifiedName() + ": " + Visible.text(whatHappened(failure)));
             String advice = advice(command, failure);
             if (!advice.isEmpty()) {
                 err.println(advice);
             }
         }
         if (isSet(command, "--verbose")) {
-            failure.printStackTrace(err);
+            StringWriter trace = new StringWriter();
+            failure.printStackTrace(new PrintWriter(trace));
+            err.print(Visible.text(trace.toString().replace("\t", "    ")));
         }
     }
 
@@ -94,7 +100,13 @@ public final class ErrorReport
     }
 
     private static String advice(CommandLine command, Throwable failure) {
-        if (failure instanceof NotFoundException) {
+        if (failure instanceof ForbiddenException) {
+            return "Nothing changed. This command calls with KEPLER_KEY, else with the root key of CLUSTER_SECRET. "
+                    + "KEPLER_KEY_FILE and CLUSTER_SECRET_FILE name files with them.";
+        } else if (command.getCommandName().equals("access")
+                && (failure instanceof NotFoundException || failure instanceof IndeterminateException)) {
+            return "'kepler access list' shows the keys and their ids.";
+        } else if (failure instanceof NotFoundException) {
             return "'kepler ls' lists buckets and files, 'kepler status' lists nodes, 'kepler mb' creates a bucket.";
         } else if (failure instanceof PreconditionFailedException) {
             ParseResult parsed = command.getParseResult();

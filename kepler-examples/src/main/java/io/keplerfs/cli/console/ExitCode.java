@@ -1,6 +1,7 @@
 package io.keplerfs.cli.console;
 
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
@@ -16,7 +17,8 @@ public enum ExitCode {
     PRECONDITION(4, "A condition does not hold (etag, absence, fencing token, empty bucket). Nothing changed"),
     UNAVAILABLE(5, "Too few nodes answer, or disks are full. Nothing changed, try again later"),
     INDETERMINATE(6, "Unknown outcome: too few nodes acknowledged the write in time. It may still appear"),
-    CORRUPT(7, "Damaged file: no node has a good copy of some part");
+    CORRUPT(7, "Damaged file: no node has a good copy of some part"),
+    FORBIDDEN(8, "The key is missing or invalid, or it lacks a right. Nothing changed");
 
     private final int code;
     private final String meaning;
@@ -48,6 +50,8 @@ public enum ExitCode {
             return INDETERMINATE;
         } else if (failure instanceof CorruptFileException) {
             return CORRUPT;
+        } else if (failure instanceof ForbiddenException) {
+            return FORBIDDEN;
         } else if (failure instanceof InvalidRequestException || failure instanceof IllegalArgumentException) {
             return USAGE;
         }

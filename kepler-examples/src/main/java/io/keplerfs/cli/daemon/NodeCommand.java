@@ -33,7 +33,9 @@ import picocli.CommandLine.Spec;
         name = "node",
         description = {
             "Runs one node until SIGTERM or Ctrl-C.",
-            "Settings are environment variables. A flag overrides its variable."
+            "Settings are environment variables. A flag overrides its variable.",
+            "CLUSTER_SECRET has no flag, because other users can see flags. 'kepler keys new' makes a secret.",
+            "NAME_FILE reads any setting from a file with mode 600, as in CLUSTER_SECRET_FILE=/etc/kepler/secret."
         },
         footer = {
             "",
@@ -77,6 +79,7 @@ public final class NodeCommand implements Callable<Integer> {
                     .type(String.class)
                     .paramLabel(variable.name())
                     .description(description(variable))
+                    .hidden(variable.isSecret()) // known only to be refused with a reason
                     .build());
         }
         return spec;
@@ -85,8 +88,7 @@ public final class NodeCommand implements Callable<Integer> {
     private static String description(NodeVariable variable) {
         String fallback =
                 variable.fallback().equals("required") ? "Required." : "Default: " + variable.fallback() + ".";
-        return variable.meaning().replace("`", "") + ". " + fallback
-                + (variable.isSecret() ? " Prefer the variable, because other users can see flags." : "");
+        return variable.meaning().replace("`", "") + ". " + fallback;
     }
 
     @Override

@@ -42,7 +42,9 @@ public final class NodeProcess implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        NodeVariable.all().forEach(variable -> builder.environment().remove(variable.name()));
+        NodeVariable.all()
+                .forEach(variable ->
+                        builder.environment().keySet().removeAll(List.of(variable.name(), variable.name() + "_FILE")));
         builder.environment().putAll(settings);
         return new NodeProcess(builder.start());
     }

@@ -23,7 +23,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
      *
      * @param name name of the variable
      * @param value value to print, which hides the secret
-     * @param origin {@code flag}, {@code environment} or {@code default}
+     * @param origin {@code flag}, {@code environment}, {@code file} or {@code default}
      */
     record Effective(String name, String value, String origin) {}
 
@@ -66,14 +66,29 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         private Reading(Map<String, String> environment, Map<String, String> flags) {
             for (NodeVariable variable : NodeVariable.all()) {
                 String flag = flags.getOrDefault(variable.name(), "");
-                String value = flag.isEmpty() ? environment.getOrDefault(variable.name(), "") : flag;
+                String value = read(variable, flag, environment);
                 if (!value.isEmpty()) {
                     given.put(variable.name(), value);
                     take(variable, value);
                 }
-                String origin =
-                        !flag.isEmpty() ? "flag " + variable.flag() : value.isEmpty() ? "default" : "environment";
+                String file = environment.getOrDefault(variable.name() + "_FILE", "");
+                String source = file.isEmpty() ? "environment" : "file " + file;
+                String origin = !flag.isEmpty() ? "flag " + variable.flag() : value.isEmpty() ? "default" : source;
                 effective.add(new Effective(variable.name(), shown(variable, value), origin));
+            }
+        }
+
+        private String read(NodeVariable variable, String flag, Map<String, String> environment) {
+            if (!flag.isEmpty() && variable.isSecret()) {
+                problems.add(variable.flag() + " is refused, because other users can see flags. Set " + variable.name()
+                        + "_FILE or " + variable.name());
+                return "";
+            }
+            try {
+                return flag.isEmpty() ? variable.read(environment) : flag;
+            } catch (IllegalArgumentException refused) {
+                problems.add(String.valueOf(refused.getMessage()));
+                return "";
             }
         }
 

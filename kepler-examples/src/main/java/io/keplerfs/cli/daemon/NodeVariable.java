@@ -1,12 +1,15 @@
 package io.keplerfs.cli.daemon;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * A setting of {@code kepler node}: an environment variable and the flag that overrides it.
@@ -146,6 +149,33 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                         "PEM file with the certificate chain of the gateway, which then speaks only TLS. Read again when it changes"),
                 file("HTTP_TLS_KEY", "PEM file with the private key of that certificate"),
                 new NodeVariable(
+                        "HTTP_AUTH",
+                        "keys with a secret, else open",
+                        "`keys`: every HTTP caller needs an access key. `open`: only operators do, which needs loopback or `INSECURE_NETWORK`",
+                        (value, options) -> options.httpAccess(access -> access.withAuth(
+                                either("keys", "open", value) ? HttpAccess.Auth.KEYS : HttpAccess.Auth.OPEN))),
+                new NodeVariable(
+                        "HTTP_HOSTS",
+                        "empty",
+                        "Further host names that an open gateway answers to, separated by commas",
+                        (value, options) -> options.httpAccess(access -> access.withHosts(list(value)))),
+                new NodeVariable(
+                        "HTTP_ORIGINS",
+                        "empty",
+                        "Web origins whose pages may call the gateway, such as `https://app.example.com`, separated by commas",
+                        (value, options) -> options.httpAccess(access -> access.withOrigins(list(value)))),
+                new NodeVariable(
+                        "PUBLIC_METRICS",
+                        "false",
+                        "`true` serves `/metrics` without a key",
+                        (value, options) -> options.httpAccess(access -> access.withPublicMetrics(truth(value)))),
+                new NodeVariable(
+                        "AUDIT",
+                        "admin",
+                        "The audit log gets refused callers and all changes but those of files (`admin`), or those too (`writes`)",
+                        (value, options) ->
+                                options.httpAccess(access -> access.withAuditWrites(either("writes", "admin", value)))),
+                new NodeVariable(
                         "EVICT_AFTER_S",
                         "600",
                         "Seconds until a dead node is removed from the cluster, 5 or more, "
@@ -193,6 +223,14 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
         return "--" + name.toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
+    /** Reads the variable, or the file that {@code NAME_FILE} names. Settings of TLS name a file under either name. */
+    String read(Map<String, String> environment) {
+        String file = environment.getOrDefault(name + "_FILE", "");
+        return name.contains("_TLS_") && environment.getOrDefault(name, "").isEmpty()
+                ? file
+                : Secrets.read(environment, name);
+    }
+
     boolean isSecret() {
         return name.equals(CLUSTER_SECRET);
     }
@@ -203,7 +241,11 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
     }
 
     private static void seeds(String value, KeplerOptions.Builder options) {
-        options.seeds(Arrays.stream(value.split(",", -1)).map(String::trim).toList());
+        options.seeds(list(value));
+    }
+
+    private static List<String> list(String value) {
+        return Arrays.stream(value.split(",", -1)).map(String::trim).toList();
     }
 
     private static void s3(String value, KeplerOptions.Builder ignored) {
@@ -220,10 +262,15 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
     }
 
     private static boolean truth(String value) {
-        if (!value.equals("true") && !value.equals("false")) {
-            throw new IllegalArgumentException("true or false is needed");
+        return either("true", "false", value);
+    }
+
+    /** Whether the value is the first of the two allowed words. */
+    private static boolean either(String first, String second, String value) {
+        if (!value.equals(first) && !value.equals(second)) {
+            throw new IllegalArgumentException(first + " or " + second + " is needed");
         }
-        return value.equals("true");
+        return value.equals(first);
     }
 
     private static int port(String value) {

@@ -7,14 +7,19 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.TlsFiles;
 import io.keplerfs.cli.daemon.NodeSettings.BadSettingsException;
 import io.keplerfs.cli.daemon.NodeSettings.Effective;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -87,6 +92,17 @@ class NodeSettingsTest {
         environment.put("TRASH_RETENTION_S", "7200");
         environment.put("NETWORK", "wan");
         environment.put("STOP_DELAY_S", "7");
+        environment.putAll(Map.of(
+                "HTTP_AUTH",
+                "open",
+                "HTTP_HOSTS",
+                "a, b",
+                "HTTP_ORIGINS",
+                "https://c",
+                "PUBLIC_METRICS",
+                "true",
+                "AUDIT",
+                "writes"));
         assertThat(environment.keySet())
                 .containsExactlyInAnyOrderElementsOf(
                         NodeVariable.all().stream().map(NodeVariable::name).toList());
@@ -112,6 +128,9 @@ class NodeSettingsTest {
         assertThat(options.zone()).isEqualTo("rack-7");
         assertThat(options.weight()).isEqualTo(4);
         assertThat(options.clusterSecret()).contains("correct horse battery");
+        assertThat(options.httpAccess())
+                .isEqualTo(new HttpAccess(
+                        Optional.of(HttpAccess.Auth.OPEN), List.of("a", "b"), List.of("https://c"), true, true));
         assertThat(options.allowInsecureNetwork()).isTrue();
         assertThat(options.evictAfter()).isEqualTo(Duration.ofMinutes(2));
         assertThat(options.replaceSameLabel()).isFalse();
@@ -169,7 +188,7 @@ class NodeSettingsTest {
     void theSecretIsNeverPrinted() {
         assertThatThrownBy(() -> read(nodeAnd("CLUSTER_SECRET", "hunter2")))
                 .hasMessageContaining("CLUSTER_SECRET=(hidden)")
-                .hasMessageContaining("at least 12")
+                .hasMessageContaining("at least 20")
                 .message()
                 .doesNotContain("hunter2");
 
@@ -264,5 +283,35 @@ class NodeSettingsTest {
                                 "TRASH_RETENTION_S",
                                 Long.toString(options.trashRetention().toSeconds()),
                                 "default"));
+    }
+
+    @Test
+    void theSecretComesFromAFileAndNeverFromAFlag(@TempDir Path home) throws IOException {
+        Path file = Files.writeString(Files.createTempFile(home, "secret", ""), "correct horse battery\n");
+
+        assertThat(read(nodeAnd("CLUSTER_SECRET_FILE", file.toString()))
+                        .options()
+                        .clusterSecret())
+                .contains("correct horse battery");
+        assertThatThrownBy(() ->
+                        NodeSettings.read(Map.of("NODE_ID", "a"), Map.of("CLUSTER_SECRET", "correct horse battery")))
+                .hasMessageContaining("CLUSTER_SECRET_FILE")
+                .hasMessageNotContaining("horse");
+    }
+
+    @Test
+    void anOpenGatewayNeedsLoopbackAndAClosedOneASecret() {
+        assertThatThrownBy(() -> read(Map.of(
+                        "NODE_ID",
+                        "a",
+                        "CLUSTER_SECRET",
+                        "correct horse battery",
+                        "BIND_HOST",
+                        "0.0.0.0",
+                        "HTTP_AUTH",
+                        "open")))
+                .hasMessageContaining("INSECURE_NETWORK");
+        assertThatThrownBy(() -> read(nodeAnd("HTTP_AUTH", "keys"))).hasMessageContaining("no cluster secret");
+        assertThatThrownBy(() -> read(nodeAnd("HTTP_ORIGINS", "*"))).hasMessageContaining("not an origin");
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.cli.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
 import java.io.File;
 import java.io.IOException;
@@ -65,7 +66,7 @@ final class Daemon implements AutoCloseable {
     }
 
     KeplerCluster connect() {
-        return KeplerCluster.connect(url());
+        return KeplerCluster.connect(url(), Credentials.from(settings));
     }
 
     Map<String, String> settings() {

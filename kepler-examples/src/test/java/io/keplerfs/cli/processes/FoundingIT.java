@@ -30,10 +30,10 @@ class FoundingIT {
         try (Daemon member = new Daemon("node-1", home, FreePorts.next(), FreePorts.next(), FreePorts.next());
                 Daemon replaced = new Daemon("node-2", home, FreePorts.next(), FreePorts.next(), FreePorts.next())) {
             String seed = "127.0.0.1:" + member.port("GOSSIP_PORT");
-            member.with("CLUSTER_SECRET", "change-this-secret").start();
+            member.with("CLUSTER_SECRET", "you-must-change-this-secret").start();
             replaced.with("SEEDS", seed + ",127.0.0.1:" + replaced.port("GOSSIP_PORT"))
                     .with("FOUND_AFTER_S", "60")
-                    .with("CLUSTER_SECRET", "change-this-secrte")
+                    .with("CLUSTER_SECRET", "you-must-change-this-secrte")
                     .start();
 
             String health = await().atMost(Daemons.PATIENCE)

@@ -2,6 +2,7 @@ package io.keplerfs.cli.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Credentials;
 import io.keplerfs.cli.content.SeededStream;
 import io.keplerfs.cli.content.Sha256;
 import java.io.IOException;
@@ -72,8 +73,12 @@ final class Http {
 
     /** The body of any other path, with any status. */
     String text(Daemon daemon, String path) throws IOException, InterruptedException {
-        HttpRequest request =
-                HttpRequest.newBuilder(daemon.uri(path)).timeout(PATIENT).build();
+        HttpRequest request = HttpRequest.newBuilder(daemon.uri(path))
+                .header(
+                        "Authorization",
+                        "Bearer " + Credentials.from(daemon.settings()).bearerToken())
+                .timeout(PATIENT)
+                .build();
         return client.send(request, BodyHandlers.ofString()).body();
     }
 

@@ -2,6 +2,11 @@ package io.keplerfs.cli.processes;
 
 import static org.assertj.core.api.Assertions.fail;
 
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /** Skips a test whose tool is missing on a user's machine. In CI the test fails, because the tool must be there. */
@@ -16,5 +21,16 @@ final class ToolCheck {
             System.out.println("skipped: " + missing);
             Assumptions.abort(missing);
         }
+    }
+
+    /** Finds a program on the path, or where Debian keeps servers. */
+    static String program(String name) {
+        Optional<Path> found = Stream.of(
+                        (System.getenv("PATH") + File.pathSeparator + "/usr/sbin").split(File.pathSeparator))
+                .map(directory -> Path.of(directory, name))
+                .filter(Files::isExecutable)
+                .findFirst();
+        require(found.isPresent(), name + " is not installed");
+        return found.orElseThrow().toString();
     }
 }

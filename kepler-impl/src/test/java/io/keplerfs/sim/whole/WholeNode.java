@@ -1,6 +1,7 @@
 package io.keplerfs.sim.whole;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.access.SignedLink;
 import io.keplerfs.files.ApplicationCalls;
 import io.keplerfs.files.AsyncSemaphore;
 import io.keplerfs.files.ChunkBufferPool;
@@ -150,6 +151,7 @@ final class WholeNode {
                         workers,
                         limits,
                         new ApplicationCalls(name()),
+                        SignedLink.Signer.NONE,
                         Runnable::run),
                 new NodeParts.Policy(
                         new ViewPolicy(world.evictAfter(), true, OptionalInt.empty()),

@@ -1,0 +1,16 @@
+package io.keplerfs;
+
+import org.jspecify.annotations.Nullable;
+
+/** The key of a remote client is missing or invalid, or it lacks a right. Nothing was changed. HTTP status 401 or 403. */
+public final class ForbiddenException extends KeplerException {
+    /** @param message what happened, with which values, and what to do */
+    public ForbiddenException(String message) {
+        this(message, null);
+    }
+
+    /** @param message what happened, with which values, and what to do */
+    public ForbiddenException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+}

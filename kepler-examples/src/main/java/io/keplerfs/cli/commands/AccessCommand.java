@@ -1,0 +1,233 @@
+package io.keplerfs.cli.commands;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Table;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** Makes, shows, changes and removes access keys: {@code kepler access}. */
+@Command(
+        name = "access",
+        description = "Makes, lists, changes or removes the keys with which clients call the cluster.",
+        footer = {
+            "",
+            "BUCKETS are names, or the start of names and a star, separated by commas. 'change' replaces the buckets of",
+            "each right that you name, and keeps the other rights.",
+            "",
+            "Examples:",
+            "  kepler access new app --read 'logs-*' --write uploads   print a new key, which is shown only once",
+            "  kepler access list",
+            "  kepler access change ID --read '*' --write ''            read everywhere, write nowhere",
+            "  kepler access remove ID",
+            "  kepler access import ID --read photos < secret.txt       keep an id and a secret that clients have"
+        })
+public final class AccessCommand extends ClientCommand {
+    private static final Gson GSON = new Gson();
+    private static final List<String> ACTIONS = List.of("list", "new", "change", "remove", "import");
+
+    @Parameters(
+            index = "0",
+            paramLabel = "list|new|change|remove|import",
+            defaultValue = "list",
+            description = "Default: list.")
+    private String action = "list";
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "NAME|ID",
+            description = "The name of a new key, else the id.")
+    private String subject = "";
+
+    @Option(names = "--read", paramLabel = "BUCKETS", description = "The key may read and list files there.")
+    private List<String> read = new ArrayList<>();
+
+    @Option(names = "--write", paramLabel = "BUCKETS", description = "The key may write and delete files there.")
+    private List<String> write = new ArrayList<>();
+
+    @Option(names = "--buckets", paramLabel = "BUCKETS", description = "The key may create and delete these buckets.")
+    private List<String> buckets = new ArrayList<>();
+
+    @Option(
+            names = "--operate",
+            negatable = true,
+            description = "The key may change keys, secrets, members and repair, and so give itself any right.")
+    private @Nullable Boolean operate;
+
+    @Option(
+            names = "--expires",
+            paramLabel = "WHEN",
+            description = "A time from now such as 90d, a date such as 2030-01-31T12:00:00Z, or never.")
+    private Optional<String> expires = Optional.empty();
+
+    @Option(names = "--name", paramLabel = "NAME", description = "The name, for change and import.")
+    private Optional<String> name = Optional.empty();
+
+    @Option(names = "--disable", description = "Refuse the key until it is enabled again.")
+    private boolean disable;
+
+    @Option(names = "--enable", description = "Accept a disabled key again.")
+    private boolean enable;
+
+    public AccessCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    void check() {
+        boolean hasOptions = !options(Rights.NONE).equals(AccessKeyOptions.unchanged());
+        require(ACTIONS.contains(action), "is no action. Allowed are " + String.join(", ", ACTIONS));
+        require(!(enable && disable), "takes --enable or --disable, not both");
+        switch (action) {
+            case "list" -> require(subject.isEmpty() && !hasOptions, "takes no key and no rights");
+            case "new" ->
+                require(!subject.isEmpty() && name.isEmpty(), "needs one name, as in 'kepler access new app'");
+            case "change" -> require(!subject.isEmpty() && hasOptions, "needs the id of a key, and what to change");
+            case "remove" ->
+                require(
+                        !subject.isEmpty() && !hasOptions,
+                        "needs the id of a key and nothing else. 'change' takes single rights away");
+            default -> require(!subject.isEmpty(), "needs the id of the key");
+        }
+    }
+
+    private void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException("'" + action + "' " + otherwise);
+        }
+    }
+
+    @Override
+    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        AccessKeys keys = ClusterAdmin.of(cluster).accessKeys();
+        switch (action) {
+            case "new" -> showSecret(keys.create(options(Rights.NONE)), output);
+            case "import" ->
+                show(List.of(keys.importKey(subject, environment().readSecret(), options(Rights.NONE))), output);
+            case "change" ->
+                show(List.of(keys.change(subject, options(keys.get(subject).rights()))), output);
+            case "remove" -> {
+                keys.remove(subject);
+                output.result(
+                        () -> "removed " + subject + ". All nodes refuse it within 5 s",
+                        () -> BucketsCommand.named("removed", subject));
+            }
+            default -> show(keys.list(), output);
+        }
+        return ExitCode.OK;
+    }
+
+    private AccessKeyOptions options(Rights before) {
+        return new AccessKeyOptions(
+                action.equals("new") && !subject.isEmpty() ? Optional.of(subject) : name,
+                rights(before),
+                expires.map(AccessCommand::end),
+                disable || enable ? Optional.of(disable) : Optional.empty());
+    }
+
+    /** Empty if the command names no right. */
+    private Optional<Rights> rights(Rights before) {
+        List<String> operated = operate == null ? List.of() : List.of(operate ? Rights.EVERY_BUCKET : "");
+        Map<Right, List<String>> named =
+                Map.of(Right.READ, read, Right.WRITE, write, Right.BUCKETS, buckets, Right.OPERATE, operated);
+        List<Rights.Grant> grants = new ArrayList<>();
+        named.forEach((right, values) -> (values.isEmpty() ? before.patterns(right) : values)
+                .stream()
+                        .flatMap(value -> Stream.of(value.split(",")))
+                        .filter(pattern -> !pattern.isEmpty())
+                        .forEach(pattern -> grants.add(new Rights.Grant(right, pattern))));
+        return named.values().stream().allMatch(List::isEmpty) ? Optional.empty() : Optional.of(new Rights(grants));
+    }
+
+    private static Instant end(String when) {
+        try {
+            if (when.equals("never")) {
+                return AccessKeyOptions.NEVER;
+            }
+            return when.contains("T")
+                    ? Instant.parse(when)
+                    : Instant.now().plus(new Conversions.TimeConverter().convert(when));
+        } catch (DateTimeException | TypeConversionException malformed) {
+            throw new IllegalArgumentException(
+                    "--expires is '" + when + "'. Write it as 12h, 90d, 2030-01-31T12:00:00Z or never", malformed);
+        }
+    }
+
+    /** Only the key goes to standard output, so that a script can keep it. */
+    private static void showSecret(AccessKeys.Created created, Output output) {
+        String token = created.credentials().bearerToken();
+        JsonObject json = json(created.key());
+        json.addProperty("secret", created.secret());
+        json.addProperty("token", token);
+        output.note(table(List.of(created.key())));
+        output.note("The key is shown only now. Clients take it as KEPLER_KEY, or as 'Authorization: Bearer':");
+        output.result(() -> token, () -> json);
+    }
+
+    private static void show(List<AccessKey> keys, Output output) {
+        if (output.json()) {
+            keys.forEach(key -> output.result(key::id, () -> json(key)));
+        } else {
+            output.line(keys.isEmpty() ? "no access keys. 'kepler access new NAME' makes one" : table(keys));
+        }
+    }
+
+    private static String table(List<AccessKey> keys) {
+        Table table = new Table("ID", "NAME", "STATE", "EXPIRES", "RIGHTS");
+        for (AccessKey key : keys) {
+            String state = key.disabled() ? "disabled" : key.isValidAt(Instant.now()) ? "valid" : "expired";
+            String rights = Stream.of(Right.values())
+                    .filter(right -> !key.rights().patterns(right).isEmpty())
+                    .map(right -> right.word()
+                            + (right == Right.OPERATE
+                                    ? ""
+                                    : "=" + String.join(",", key.rights().patterns(right))))
+                    .collect(Collectors.joining(" "));
+            table.row(
+                    key.id(),
+                    key.name(),
+                    state,
+                    key.expiresAt().map(Instant::toString).orElse("never"),
+                    rights.isEmpty() ? "none" : rights);
+        }
+        return table.toString();
+    }
+
+    private static JsonObject json(AccessKey key) {
+        JsonObject rights = new JsonObject();
+        for (Right right : Right.values()) {
+            List<String> patterns = key.rights().patterns(right);
+            rights.add(right.word(), GSON.toJsonTree(right == Right.OPERATE ? !patterns.isEmpty() : patterns));
+        }
+        JsonObject json = BucketsCommand.named("id", key.id());
+        json.addProperty("name", key.name());
+        json.add("rights", rights);
+        json.addProperty("createdAt", key.createdAt().toString());
+        key.expiresAt().ifPresent(end -> json.addProperty("expiresAt", end.toString()));
+        json.addProperty("disabled", key.disabled());
+        return json;
+    }
+}

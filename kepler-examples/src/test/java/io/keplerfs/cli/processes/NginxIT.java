@@ -1,0 +1,166 @@
+package io.keplerfs.cli.processes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.Credentials;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cli.content.SeededStream;
+import io.keplerfs.cli.content.Sha256;
+import io.keplerfs.cli.daemon.FreePorts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Puts a real nginx in front of a node. Every request then comes from a loopback address. */
+class NginxIT {
+    private static final String SECRET = "correct horse battery staple";
+
+    @TempDir
+    private Path home;
+
+    private final String program = ToolCheck.program("nginx");
+    private final int port = FreePorts.next();
+    private final List<AutoCloseable> running = new ArrayList<>();
+
+    NginxIT() throws IOException {}
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable part : running) {
+            part.close();
+        }
+    }
+
+    private int startNode(List<String> secrets) throws IOException {
+        KeplerNode node = KeplerNode.start(KeplerOptions.local("node-a", home.resolve("data"))
+                .clusterSecrets(secrets)
+                .build());
+        running.add(node);
+        node.cluster().createBucket("box");
+        return node.address().httpPort();
+    }
+
+    private void startNginx(String servers) throws IOException {
+        String temporary = Stream.of("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+                .map(kind -> kind + "_temp_path " + home.resolve(kind) + ";")
+                .collect(Collectors.joining());
+        Path config = Files.writeString(
+                home.resolve("nginx.conf"),
+                "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off; "
+                        + temporary + servers + "}");
+        Process nginx = new ProcessBuilder(program, "-p", home.toString(), "-c", config.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(home.resolve("nginx.log").toFile())
+                .start();
+        running.add(() -> nginx.destroyForcibly().waitFor());
+        await().atMost(Daemons.PATIENCE).until(() -> !nginx.isAlive() || Files.exists(home.resolve("nginx.pid")));
+        assertThat(nginx.isAlive())
+                .as(Files.readString(home.resolve("nginx.log")))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStrangerGets401ThroughAProxyWithOnlyProxyPass(boolean withSecret) throws Exception {
+        int node = startNode(withSecret ? List.of(SECRET) : List.of());
+        startNginx(
+                "server { listen 127.0.0.1:" + port + "; location / { proxy_pass http://127.0.0.1:" + node + "; } }");
+
+        for (String call : List.of(
+                "GET /v1/keys",
+                "POST /v1/keys",
+                "POST /v1/access-keys",
+                "POST /v1/backup?to=" + home.resolve("stolen.db"),
+                "POST /v1/cluster/force-view?survivors=node-a&accept-data-loss=true",
+                "POST /v1/cluster/members/node-a/drain",
+                "POST /v1/cluster/members/node-a/evict",
+                "POST /v1/repair/queue/pause",
+                "POST /v1/repair/throttle?bytesPerSecond=100000")) {
+            assertThat(status(call)).as(call).isEqualTo(401);
+        }
+        assertThat(home.resolve("stolen.db")).doesNotExist();
+        assertThat(status("GET /v1/files/box")).isEqualTo(withSecret ? 401 : 200);
+        assertThat(status("GET /health/live")).isEqualTo(200);
+    }
+
+    private int status(String call) throws Exception {
+        String[] words = call.split(" ", 2);
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + words[1]))
+                .version(HttpClient.Version.HTTP_1_1)
+                .method(words[0], HttpRequest.BodyPublishers.noBody())
+                .build();
+        return HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
+    /** Two of the three nodes in it are down. */
+    @Test
+    void theConfigurationOfTheDocumentsCarriesLargeFilesOddKeysAndLinks() throws Exception {
+        int node = startNode(List.of(SECRET));
+        List<String> openssl = new ArrayList<>(List.of(ToolCheck.program("openssl")));
+        openssl.addAll(List.of(
+                "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout files.key -out files.crt".split(" ")));
+        assertThat(new ProcessBuilder(openssl).directory(home.toFile()).start().waitFor())
+                .isZero();
+        startNginx(Files.readString(Path.of("../docs/security.md"))
+                .split("```nginx")[1]
+                .split("```")[0]
+                .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())
+                .replace("10.0.0.2:3000", "127.0.0.1:" + node)
+                .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
+                .replace("listen 443", "listen 127.0.0.1:" + port)
+                .replace("/etc/nginx", home.toString()));
+        String url = "https://127.0.0.1:" + port;
+        Path certificate = home.resolve("files.crt");
+
+        try (KeplerCluster root =
+                        KeplerCluster.connect(url, Credentials.root(SECRET).trusting(certificate));
+                KeplerCluster stranger = KeplerCluster.connect(url, Credentials.NONE.trusting(certificate))) {
+            Bucket box = root.bucket("box");
+            Map<String, String> metadata = Map.of("my_name.1", "\u00e9".repeat(2000));
+            box.put(
+                    "large",
+                    new SeededStream(1, 20 << 20),
+                    PutOptions.defaults().withMetadata(metadata));
+            try (InputStream large = box.open("large")) {
+                assertThat(Sha256.of(large)).isEqualTo(Sha256.of(new SeededStream(1, 20 << 20)));
+            }
+            assertThat(box.find("large").orElseThrow().metadata()).isEqualTo(metadata);
+            for (String key : List.of("..", "a//b", "a/../b", "a b+%?")) {
+                assertThat(box.put(key, new byte[1]).key()).isEqualTo(key);
+            }
+            assertThat(ClusterAdmin.of(root)
+                            .accessKeys()
+                            .signLink("box", "large", Optional.empty(), Duration.ofHours(1)))
+                    .asString()
+                    .startsWith(url + "/v1/files/box/large?");
+            assertThatThrownBy(stranger::buckets).isInstanceOf(ForbiddenException.class);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.keplerfs.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
+import io.keplerfs.Credentials;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.values.Secrets;
+import io.keplerfs.values.VersionId;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Tells whose key or link a request shows, and signs links. Secrets are compared in constant time. Thread-safe, never blocks. */
+public final class Authenticator {
+    private final KeyCache keys;
+    private final InstantSource wallClock;
+    private final Supplier<Optional<UUID>> clusterId;
+    private final boolean open;
+
+    /** What follows from each cluster secret, the primary first. */
+    private volatile List<Derived> derived = List.of();
+
+    private volatile Optional<Admin> admin = Optional.empty();
+
+    private record Derived(Credentials root, HashFunction linkKey) {}
+
+    private record Admin(Credentials key, Path file) {}
+
+    /** @param open whether anybody may use files and buckets */
+    public Authenticator(KeyCache keys, InstantSource wallClock, Supplier<Optional<UUID>> clusterId, boolean open) {
+        this.keys = keys;
+        this.wallClock = wallClock;
+        this.clusterId = clusterId;
+        this.open = open;
+    }
+
+    /** Accepts the root keys and links of these cluster secrets from now on, and of no others. The first one signs. */
+    public void useSecrets(List<String> secrets) {
+        derived = secrets.stream()
+                .map(secret -> new Derived(Credentials.root(secret), linkKey(secret)))
+                .toList();
+    }
+
+    /** Accepts the key that a node without a cluster secret has written to this file. */
+    public void useAdminKey(Credentials key, Path file) {
+        admin = Optional.of(new Admin(key, file));
+    }
+
+    public Optional<Path> adminKeyFile() {
+        return admin.map(Admin::file);
+    }
+
+    public boolean isOpen() {
+        return open;
+    }
+
+    public KeyCache keys() {
+        return keys;
+    }
+
+    /** The caller of a request without a valid key. */
+    public Caller withoutKey() {
+        return open ? Caller.ANONYMOUS : Caller.STRANGER;
+    }
+
+    /** Returns the holder of a key. Empty if the key is unknown, wrong, expired or disabled. */
+    public Optional<Caller> holder(String id, Credentials shown) {
+        boolean matches = keysOf(id).anyMatch(key -> isEqual(shown.bearerToken(), key.bearerToken()));
+        return matches ? caller(id) : Optional.empty();
+    }
+
+    private Stream<Credentials> keysOf(String id) {
+        if (id.equals(Caller.ROOT.id())) {
+            return derived.stream().map(Derived::root);
+        } else if (id.equals(Caller.ADMIN.id())) {
+            return admin.stream().map(Admin::key);
+        }
+        return keys.find(id).stream().map(stored -> Credentials.of(id, stored.secret()));
+    }
+
+    /** Returns the maker of a link with the rights that it has now. Empty if the link is forged or has ended. */
+    public Optional<Caller> maker(SignedLink link, String signature) {
+        boolean valid = wallClock.instant().getEpochSecond() < link.expires()
+                && signatures(link).anyMatch(right -> isEqual(signature, right));
+        return valid ? caller(link.by()) : Optional.empty();
+    }
+
+    /** Returns path and query of a new link. */
+    public String sign(Caller maker, String bucket, String key, Optional<VersionId> version, Duration lifetime)
+            throws KeplerException {
+        if (lifetime.toSeconds() < 1 || lifetime.compareTo(SignedLink.MAX_LIFETIME) > 0) {
+            throw new InvalidRequestException("the link would last " + lifetime.toSeconds() + " s. Allowed are 1 to "
+                    + SignedLink.MAX_LIFETIME.toSeconds() + " s (7 days)");
+        }
+        long roundedUp = wallClock.instant().plus(lifetime).getEpochSecond() + 1;
+        SignedLink link = new SignedLink(maker.id(), bucket, key, version, roundedUp);
+        return link.path(signatures(link)
+                .findFirst()
+                .orElseThrow(() ->
+                        new UnavailableException("this node has not joined a cluster yet. Its health tells why")));
+    }
+
+    /** Without a secret, all files are open. A link then only has to keep out web pages, which do not know the cluster id. */
+    private Stream<String> signatures(SignedLink link) {
+        List<Derived> now = derived;
+        Stream<HashFunction> linkKeys = now.isEmpty()
+                ? clusterId.get().stream().map(id -> linkKey(id.toString()))
+                : now.stream().map(Derived::linkKey);
+        String secretOfMaker = keys.find(link.by()).map(StoredKey::secret).orElse("");
+        return linkKeys.map(linkKey -> link.signature(linkKey, secretOfMaker));
+    }
+
+    private Optional<Caller> caller(String id) {
+        if (!StoredKey.isId(id)) {
+            return Stream.of(Caller.ROOT, Caller.ADMIN, withoutKey())
+                    .filter(caller -> caller.id().equals(id))
+                    .findFirst();
+        }
+        return keys.find(id)
+                .map(StoredKey::key)
+                .filter(key -> key.isValidAt(wallClock.instant()))
+                .map(key -> new Caller(id, rightsOf(key)));
+    }
+
+    /** On an open gateway, a key never allows less than no key. */
+    private Rights rightsOf(AccessKey key) {
+        if (!open) {
+            return key.rights();
+        }
+        return (key.rights().allows(Right.OPERATE, Rights.EVERY_BUCKET) ? Caller.ROOT : Caller.ANONYMOUS).rights();
+    }
+
+    private static HashFunction linkKey(String secret) {
+        return Hashing.hmacSha256(Secrets.derive(secret, "keplerfs link key 1").getBytes(UTF_8));
+    }
+
+    private static boolean isEqual(String shown, String right) {
+        return MessageDigest.isEqual(shown.getBytes(UTF_8), right.getBytes(UTF_8));
+    }
+}

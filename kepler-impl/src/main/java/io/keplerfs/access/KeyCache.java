@@ -1,0 +1,107 @@
+package io.keplerfs.access;
+
+import com.google.common.collect.Maps;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.loop.Loop;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps all access keys of the cluster in memory, so that a request costs no message to other nodes. While no majority answers,
+ * the last known keys count. Thread-safe.
+ */
+public final class KeyCache {
+    /** Time within which every node refuses a revoked key. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(5);
+
+    /** Leaves two seconds for the read, so that no request waits for one. */
+    private static final Duration PERIOD = Duration.ofSeconds(3);
+
+    /** Pause after a read, because strangers can ask for the next one. It grows to a second with 10,000 keys. */
+    private static final Duration PAUSE = Duration.ofMillis(100);
+
+    private static final int KEYS_PER_PAUSE = 1000;
+    private static final Logger log = LoggerFactory.getLogger(KeyCache.class);
+
+    private final Loop loop;
+    private final Supplier<CompletableFuture<List<StoredKey>>> registers;
+    private volatile Map<String, StoredKey> keys = Map.of();
+
+    /** When the last read began, or when it failed. Written after {@link #keys}. */
+    private volatile long checkedNanos;
+
+    /** Completes after the next read. Null if nobody has asked for one. */
+    @GuardedBy("this")
+    private @Nullable CompletableFuture<Boolean> next;
+
+    /** Whether a read runs, or the pause after it. */
+    @GuardedBy("this")
+    private boolean busy;
+
+    /** @param registers reads all keys from a majority, or fails within seconds */
+    public KeyCache(Loop loop, Supplier<CompletableFuture<List<StoredKey>>> registers) {
+        this.loop = loop;
+        this.registers = registers;
+        this.checkedNanos = loop.nanoTime() - MAX_AGE.toNanos();
+    }
+
+    /** Reads the keys now and every few seconds, as long as the loop runs. */
+    public void keepFresh() {
+        refresh();
+        loop.schedule(PERIOD, this::keepFresh);
+    }
+
+    /** Whether the keys may be used without a {@link #refresh}. False after this process was paused, for example. */
+    public boolean isFresh() {
+        return loop.nanoTime() - checkedNanos < MAX_AGE.toNanos();
+    }
+
+    public Optional<StoredKey> find(String id) {
+        return Optional.ofNullable(keys.get(id));
+    }
+
+    /** Completes after a read that begins after this call, with whether a majority has answered. Callers share that read. */
+    public synchronized CompletableFuture<Boolean> refresh() {
+        if (next == null) {
+            next = new CompletableFuture<>();
+        }
+        CompletableFuture<Boolean> asked = next;
+        if (!busy) {
+            busy = true;
+            loop.execute(this::read);
+        }
+        return asked;
+    }
+
+    private synchronized @Nullable CompletableFuture<Boolean> takeNext() {
+        CompletableFuture<Boolean> asked = next;
+        next = null;
+        busy = asked != null;
+        return asked;
+    }
+
+    private void read() {
+        CompletableFuture<Boolean> asked = takeNext();
+        if (asked == null) {
+            return;
+        }
+        long began = loop.nanoTime();
+        loop.when(registers.get(), (found, failure) -> {
+            if (found == null) {
+                log.debug("the last known access keys stay valid: {}", String.valueOf(failure));
+            } else {
+                keys = Maps.uniqueIndex(found, stored -> stored.key().id());
+            }
+            checkedNanos = found == null ? loop.nanoTime() : began;
+            loop.schedule(PAUSE.multipliedBy(Math.max(1, keys.size() / KEYS_PER_PAUSE)), this::read);
+            asked.complete(found != null);
+        });
+    }
+}

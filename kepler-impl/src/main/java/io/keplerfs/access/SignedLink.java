@@ -1,0 +1,55 @@
+package io.keplerfs.access;
+
+import com.google.common.hash.HashFunction;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.PercentEncoding;
+import io.keplerfs.wire.WireWriter;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What the signature of a link covers.
+ *
+ * @param by id of the key that made the link
+ * @param version the only version that the link shows, or empty for the current one
+ * @param expires end of the link, in seconds since 1970
+ */
+public record SignedLink(String by, String bucket, String key, Optional<VersionId> version, long expires) {
+    /** A link cannot be revoked by itself, only with its key. */
+    static final Duration MAX_LIFETIME = Duration.ofDays(7);
+
+    /** Signs the links of an embedded node. */
+    @FunctionalInterface
+    public interface Signer {
+        /** For a node without a gateway. */
+        Signer NONE = (bucket, key, version, lifetime) -> {
+            throw new InvalidRequestException("this node runs no HTTP gateway, so a link would lead nowhere");
+        };
+
+        URI sign(String bucket, String key, Optional<VersionId> version, Duration lifetime) throws KeplerException;
+    }
+
+    /** @param secretOfMaker keeps the link invalid if a later key gets the same id */
+    String signature(HashFunction hmac, String secretOfMaker) {
+        byte[] signed = new WireWriter()
+                .text(by)
+                .text(secretOfMaker)
+                .text(bucket)
+                .text(key)
+                .text(version.map(VersionId::toString).orElse(""))
+                .int64(expires)
+                .toBytes();
+        return hmac.hashBytes(signed).toString();
+    }
+
+    /** Path and query of the link. */
+    String path(String signature) {
+        String file = "/v1/files/" + bucket + "/" + PercentEncoding.ofKey(key);
+        return file + (file.contains("?") ? "&" : "?")
+                + version.map(id -> "version=" + id + "&").orElse("") + "by=" + by + "&expires=" + expires
+                + "&signature=" + signature;
+    }
+}

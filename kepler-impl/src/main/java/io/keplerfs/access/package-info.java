@@ -1,0 +1,12 @@
+/**
+ * Finds out who is calling. It knows nothing of HTTP, and docs/security.md has the rules.
+ *
+ * <pre>
+ * key or {@link SignedLink} → {@link Authenticator} → {@link Caller} with its rights
+ * registers $keys → {@link StoredKey} → {@link KeyCache} → Authenticator
+ * </pre>
+ */
+@NullMarked
+package io.keplerfs.access;
+
+import org.jspecify.annotations.NullMarked;

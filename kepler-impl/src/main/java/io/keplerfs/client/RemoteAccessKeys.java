@@ -1,0 +1,86 @@
+package io.keplerfs.client;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.Waiting;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import okhttp3.Response;
+
+/** Changes access keys and signs links over HTTP. Thread-safe. */
+record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
+        implements AccessKeys, Waiting.Direct<AccessKeys> {
+    @Override
+    public AccessKeys direct() {
+        return new RemoteAccessKeys(requests, client.direct());
+    }
+
+    @Override
+    public CompletableFuture<Created> createAsync(AccessKeyOptions options) {
+        return client.write(
+                () -> requests.createAccessKey(AccessJson.of(options)),
+                response -> ResponseJson.parsed(
+                        response, json -> new Created(AccessJson.key(json), AccessJson.required(json, "secret"))));
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> importKeyAsync(String id, String secret, AccessKeyOptions options) {
+        JsonObject body = AccessJson.of(options);
+        body.addProperty("id", id);
+        body.addProperty("secret", secret);
+        return client.write(() -> requests.createAccessKey(body), RemoteAccessKeys::key);
+    }
+
+    @Override
+    public CompletableFuture<List<AccessKey>> listAsync() {
+        return client.async(() -> client.send(
+                requests.accessKeys(),
+                response ->
+                        ResponseJson.parsed(response, json -> ResponseJson.list(json, "accessKeys", AccessJson::key))));
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> getAsync(String id) {
+        return client.async(() -> client.send(requests.accessKey(id), RemoteAccessKeys::key));
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes) {
+        return client.write(() -> requests.changeAccessKey(id, AccessJson.of(changes)), RemoteAccessKeys::key);
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // a Void is always null
+    public CompletableFuture<Void> removeAsync(String id) {
+        return client.write(() -> requests.removeAccessKey(id), response -> null);
+    }
+
+    /** The link begins with the address that this client has used, which a node behind a proxy does not know. */
+    @Override
+    public CompletableFuture<URI> signLinkAsync(
+            String bucket, String key, Optional<VersionId> version, Duration lifetime) {
+        JsonObject body = new JsonObject();
+        body.addProperty("bucket", bucket);
+        body.addProperty("key", key);
+        version.ifPresent(id -> body.addProperty("version", id.toString()));
+        body.addProperty("expiresInSeconds", lifetime.toSeconds());
+        return client.async(() -> client.send(
+                requests.link(body),
+                response -> ResponseJson.parsed(
+                        response,
+                        json -> URI.create(
+                                Attempt.of(response.request()).gateway() + AccessJson.required(json, "path")))));
+    }
+
+    private static AccessKey key(Response response) throws IOException {
+        return ResponseJson.parsed(response, AccessJson::key);
+    }
+}

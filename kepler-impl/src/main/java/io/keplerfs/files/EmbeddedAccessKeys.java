@@ -1,0 +1,189 @@
+package io.keplerfs.files;
+
+import io.keplerfs.Durability;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.access.SignedLink;
+import io.keplerfs.access.StoredKey;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeResult;
+import io.keplerfs.register.ListResult;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.Secrets;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.MalformedMessageException;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Stores each access key in a register, which is replicated and repaired like those of buckets. Thread-safe. */
+record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Signer links, AsyncCalls calls)
+        implements AccessKeys, Waiting.Direct<AccessKeys> {
+    /** Reserved bucket with one register per key. It has one shard. */
+    private static final String KEYS = "$keys";
+
+    /** Every node keeps all keys in memory. Creations at the same moment can exceed this by a few. */
+    private static final int MAX_KEYS = 10_000;
+
+    /** 80 random bits, so that two ids never collide. */
+    private static final int ID_CHARACTERS = 16;
+
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+    private static final Logger log = LoggerFactory.getLogger(EmbeddedAccessKeys.class);
+
+    @Override
+    public AccessKeys direct() {
+        return new EmbeddedAccessKeys(node, services, links, calls.direct());
+    }
+
+    @Override
+    public CompletableFuture<Created> createAsync(AccessKeyOptions options) {
+        return calls.write(
+                node.newId(),
+                version -> CompletableFuture.supplyAsync(() -> randomKey(options), node.loop()::execute)
+                        .thenCompose(fresh -> add(fresh, version).thenApply(key -> new Created(key, fresh.secret()))));
+    }
+
+    /** Called on the loop, which owns the random source. */
+    private StoredKey randomKey(AccessKeyOptions options) {
+        RandomGenerator random = node.loop().random();
+        return StoredKey.create(
+                Secrets.random(random).substring(0, ID_CHARACTERS), Secrets.random(random), options, now());
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> importKeyAsync(String id, String secret, AccessKeyOptions options) {
+        return calls.write(node.newId(), version -> {
+            StoredKey.checkId(id);
+            if (!secret.matches("[!-~]{16,128}")) {
+                throw new InvalidRequestException(
+                        "the secret of an access key has 16 to 128 printable ASCII characters, without spaces");
+            }
+            return add(StoredKey.create(id, secret, options, now()), version);
+        });
+    }
+
+    private CompletableFuture<AccessKey> add(StoredKey fresh, VersionId version) {
+        Change create = current -> current.absent()
+                ? new Change.Write(fresh.toBytes(), false)
+                : new Change.Refuse("an access key has this id already. Remove it first");
+        return stored(TIMEOUT)
+                .thenCompose(all -> all.size() < MAX_KEYS
+                        ? commit(fresh.key().id(), version, create)
+                        : CompletableFuture.failedFuture(new PreconditionFailedException("the cluster has " + all.size()
+                                + " access keys, which is the limit. Remove some first")))
+                .thenApply(done -> fresh.key());
+    }
+
+    @Override
+    public CompletableFuture<List<AccessKey>> listAsync() {
+        return calls.read(() -> stored(TIMEOUT)
+                .thenApply(all -> all.stream().map(StoredKey::key).toList()));
+    }
+
+    /** Reads all keys with their secrets. A key that this version cannot read is left out, so that the others still work. */
+    CompletableFuture<List<StoredKey>> stored(Duration timeout) {
+        return node.listAll(KEYS, timeout).thenApply(entries -> {
+            List<StoredKey> keys = new ArrayList<>();
+            for (ListResult.Entry entry : entries) {
+                try {
+                    keys.add(StoredKey.fromBytes(entry.key(), entry.value().payload()));
+                } catch (MalformedMessageException unreadable) {
+                    log.warn("access key {} cannot be read and is refused: {}", entry.key(), unreadable.getMessage());
+                }
+            }
+            return keys;
+        });
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> getAsync(String id) {
+        return calls.read(() -> {
+            StoredKey.checkId(id);
+            return services.versions().newest(registerOf(id), TIMEOUT).thenCompose(value -> keyOf(id, value));
+        });
+    }
+
+    @Override
+    public CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes) {
+        Change change = current -> new Change.Write(
+                StoredKey.fromBytes(id, current.payload()).with(changes).toBytes(), false);
+        return calls.write(
+                node.newId(),
+                version -> commitIfPresent(id, version, change).thenCompose(done -> keyOf(id, done.value())));
+    }
+
+    @Override
+    public CompletableFuture<Void> removeAsync(String id) {
+        return calls.write(
+                node.newId(),
+                version -> commitIfPresent(id, version, Change.toTombstone(new byte[0]))
+                        .thenAccept(done -> {}));
+    }
+
+    @Override
+    public CompletableFuture<URI> signLinkAsync(
+            String bucket, String key, Optional<VersionId> version, Duration lifetime) {
+        return calls.read(() -> {
+            NameRules.checkBucket(bucket);
+            NameRules.checkKey(key);
+            return node.ownership(TIMEOUT).thenApply(joined -> {
+                try {
+                    return links.sign(bucket, key, version, lifetime);
+                } catch (KeplerException refused) {
+                    throw new CompletionException(refused);
+                }
+            });
+        });
+    }
+
+    private CompletableFuture<ChangeResult.Done> commitIfPresent(String id, VersionId version, Change change)
+            throws InvalidRequestException {
+        StoredKey.checkId(id);
+        return commit(id, version, current -> current.absent() ? new Change.Refuse("absent") : change.apply(current))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
+                                ? missing(id)
+                                : failure));
+    }
+
+    private CompletableFuture<ChangeResult.Done> commit(String id, VersionId version, Change change) {
+        return services.committer().commit(registerOf(id), version, false, change, Durability.QUORUM, TIMEOUT);
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(node.loop().wallMillis());
+    }
+
+    private static RegisterKey registerOf(String id) {
+        return new RegisterKey(KEYS, 0, id);
+    }
+
+    private static CompletableFuture<AccessKey> keyOf(String id, RegisterValue value) {
+        return value.absent()
+                ? CompletableFuture.failedFuture(missing(id))
+                : CompletableFuture.completedFuture(
+                        StoredKey.fromBytes(id, value.payload()).key());
+    }
+
+    private static NotFoundException missing(String id) {
+        return new NotFoundException("there is no access key with the id '" + id + "'");
+    }
+}

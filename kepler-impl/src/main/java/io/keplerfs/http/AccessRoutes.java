@@ -1,0 +1,139 @@
+package io.keplerfs.http;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.KeplerException;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves {@code /v1/access-keys}, {@code /v1/links} and {@code /v1/session}. Thread-safe, and never blocks. */
+final class AccessRoutes {
+    private static final Duration DEFAULT_LINK_LIFETIME = Duration.ofHours(1);
+
+    private final ClusterAdmin admin;
+    private final GatewayAccess access;
+    private final Admission admission;
+
+    AccessRoutes(GatewayContext gateway) {
+        this.admin = ClusterAdmin.of(gateway.cluster);
+        this.access = gateway.options.access();
+        this.admission = gateway.admission;
+    }
+
+    /** Serves the calls without a body. */
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        if (target.endpoint() == Endpoint.SESSION) {
+            session(exchange);
+        } else if (target.endpoint() == Endpoint.ACCESS_KEYS) {
+            list(exchange);
+        } else if (exchange.request().method().equals(HttpMethod.DELETE)) {
+            remove(exchange, target.key());
+        } else {
+            get(exchange, target.key());
+        }
+    }
+
+    private void session(Exchange exchange) {
+        JsonObject json = new JsonObject();
+        json.addProperty("auth", access.authenticator().isOpen() ? "open" : "keys");
+        if (exchange.caller.hasKey()) {
+            json.addProperty("id", exchange.caller.id());
+            json.add("rights", AccessJson.of(exchange.caller.rights()));
+        }
+        exchange.answer(Reply.json(json));
+    }
+
+    private void list(Exchange exchange) {
+        exchange.then(admin.accessKeys().listAsync(), keys -> {
+            JsonObject json = new JsonObject();
+            json.add("accessKeys", Json.array(keys, AccessJson::of));
+            exchange.answer(Reply.json(json));
+        });
+    }
+
+    /** Creates a key, or imports one if the body has its id and secret. */
+    void create(Exchange exchange, JsonObject body) {
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "id", "secret");
+        AccessKeyOptions options = AccessJson.options(body);
+        CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
+                ? admin.accessKeys()
+                        .importKeyAsync(AccessJson.required(body, "id"), AccessJson.required(body, "secret"), options)
+                        .thenApply(AccessJson::of)
+                : admin.accessKeys().createAsync(options).thenApply(AccessRoutes::withSecret);
+        exchange.then(created, key -> {
+            exchange.target = exchange.target.about("", AccessJson.required(key, "id"));
+            exchange.answer(Reply.json(HttpResponseStatus.CREATED, key));
+        });
+    }
+
+    private static JsonObject withSecret(AccessKeys.Created created) {
+        JsonObject json = AccessJson.of(created.key());
+        json.addProperty("secret", created.secret());
+        json.addProperty("token", created.credentials().bearerToken());
+        return json;
+    }
+
+    private void get(Exchange exchange, String id) {
+        exchange.then(admin.accessKeys().getAsync(id), key -> exchange.answer(Reply.json(AccessJson.of(key))));
+    }
+
+    void change(Exchange exchange, JsonObject body) {
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled");
+        exchange.then(
+                admin.accessKeys().changeAsync(exchange.target.key(), AccessJson.options(body)),
+                key -> answerWhenInEffect(exchange, Reply.json(AccessJson.of(key))));
+    }
+
+    private void remove(Exchange exchange, String id) {
+        exchange.then(
+                admin.accessKeys().removeAsync(id),
+                done -> answerWhenInEffect(exchange, Reply.empty(HttpResponseStatus.NO_CONTENT)));
+    }
+
+    /** An operator who revokes a key and tries it on the same node must see it refused. */
+    private void answerWhenInEffect(Exchange exchange, Reply reply) {
+        exchange.then(access.authenticator().keys().refresh(), answered -> exchange.answer(reply));
+    }
+
+    void link(Exchange exchange, JsonObject body) throws RefusedRequestException, KeplerException {
+        AccessJson.allowOnly(body, "bucket", "key", "version", "expiresInSeconds");
+        String bucket = RequestTarget.bucket(AccessJson.required(body, "bucket"));
+        String key = RequestTarget.key(AccessJson.required(body, "key"));
+        exchange.target = exchange.target.about(bucket, key);
+        Optional<Problem> refusal = admission.lacks(exchange, Right.READ, bucket);
+        if (refusal.isPresent()) {
+            throw new RefusedRequestException(refusal.get());
+        }
+        Duration lifetime = AccessJson.text(body, "expiresInSeconds")
+                .map(text -> Duration.ofSeconds(RequestText.number(text, 0, Long.MAX_VALUE)))
+                .orElse(DEFAULT_LINK_LIFETIME);
+        String path = access.authenticator()
+                .sign(
+                        exchange.caller,
+                        bucket,
+                        key,
+                        AccessJson.text(body, "version").map(VersionId::parse),
+                        lifetime);
+        JsonObject json = new JsonObject();
+        json.addProperty("url", origin(exchange.headers()) + path);
+        json.addProperty("path", path);
+        exchange.answer(Reply.json(HttpResponseStatus.CREATED, json));
+    }
+
+    /** The address that the caller has used. A caller that lies about it only spoils its own link. */
+    private String origin(HttpHeaders request) {
+        String scheme = request.contains("X-Forwarded-Proto", "https", true) ? "https" : access.scheme();
+        return scheme + "://" + request.get(HttpHeaderNames.HOST, access.advertisedHost());
+    }
+}

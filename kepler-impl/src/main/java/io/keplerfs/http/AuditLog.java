@@ -1,0 +1,123 @@
+package io.keplerfs.http;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.access.Caller;
+import io.keplerfs.access.KeyCache;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes one line of JSON to the logger {@code audit} for each call of an operator, each change of a bucket, each new link and each
+ * refused caller. A line has no secret, no signature and no body. Thread-safe.
+ */
+final class AuditLog {
+    /** Strangers must not fill the disk. The next line about a refusal says how many were left out. */
+    private static final int REFUSALS_PER_SECOND = 20;
+
+    private static final Set<String> REFUSED = Set.of("401", "403", "421");
+
+    /** What JSON leaves unescaped, although a terminal acts on it. */
+    private static final Pattern CONTROL = Pattern.compile("[\\x7f-\\x9f\\u202a-\\u202e\\u2066-\\u2069]");
+
+    private static final Logger log = LoggerFactory.getLogger("audit");
+
+    private final GatewayOptions options;
+
+    /** Two limits, so that a flood of strangers hides no holder of a key. */
+    private final Limit strangers = new Limit();
+
+    private final Limit keyHolders = new Limit();
+
+    AuditLog(GatewayOptions options) {
+        this.options = options;
+    }
+
+    /** @param outcome status code, or {@link GatewayMetrics#ABORTED} */
+    void record(Exchange exchange, String outcome) {
+        if (REFUSED.contains(outcome)) {
+            long second = TimeUnit.NANOSECONDS.toSeconds(options.nanoClock().getAsLong());
+            (exchange.caller.hasKey() ? keyHolders : strangers)
+                    .take(second)
+                    .ifPresent(leftOut -> write(exchange, outcome, leftOut));
+        } else if (exchange.admitted && isWanted(exchange)) {
+            write(exchange, outcome, 0);
+        }
+    }
+
+    private boolean isWanted(Exchange exchange) {
+        return switch (exchange.endpoint()
+                .permission(exchange.request().method().name())
+                .orElse(Permission.PUBLIC)) {
+            case OPERATE, BUCKETS -> true;
+            case WRITE -> options.access().settings().auditWrites();
+            case ANY_KEY -> exchange.endpoint() == Endpoint.LINKS;
+            case PUBLIC, OPTIONAL_KEY, READ -> false;
+        };
+    }
+
+    private void write(Exchange exchange, String outcome, long leftOut) {
+        JsonObject line = new JsonObject();
+        line.addProperty("time", Json.time(options.wallClock().instant()));
+        line.addProperty("node", options.label());
+        line.addProperty("keyId", keyId(exchange));
+        line.addProperty("address", exchange.address().getHostAddress());
+        String forwarded = exchange.headers().get("X-Forwarded-For");
+        if (forwarded != null) {
+            line.addProperty("forwardedFor", RequestText.printable(forwarded));
+        }
+        line.addProperty("method", exchange.request().method().name());
+        line.addProperty("route", exchange.endpoint().template());
+        line.addProperty("bucket", exchange.target.bucket());
+        line.addProperty("key", subject(exchange));
+        line.addProperty("status", outcome.equals(GatewayMetrics.ABORTED) ? 0 : Integer.parseInt(outcome));
+        if (leftOut > 0) {
+            line.addProperty("leftOut", leftOut);
+        }
+        log.info(
+                "{}",
+                CONTROL.matcher(line.toString())
+                        .replaceAll(found ->
+                                String.format("\\\\u%04x", (int) found.group().charAt(0))));
+    }
+
+    /** The id of a refused key is named only if such a key exists. Otherwise it may be a secret in the wrong place. */
+    private String keyId(Exchange exchange) {
+        KeyCache keys = options.access().authenticator().keys();
+        return exchange.caller.hasKey()
+                ? exchange.caller.id()
+                : ShownKey.of(exchange.headers())
+                        .map(ShownKey::id)
+                        .filter(id -> !exchange.admitted
+                                && (id.equals(Caller.ROOT.id()) || keys.find(id).isPresent()))
+                        .orElse(exchange.caller.id());
+    }
+
+    /** The key of the file, or the name of the node, job or key. A caller may have put a whole access key in place of its id. */
+    private static String subject(Exchange exchange) {
+        String name = exchange.target.key();
+        return exchange.target.bucket().isEmpty() ? RequestText.printable(name.startsWith("kfs_") ? "" : name) : name;
+    }
+
+    private static final class Limit {
+        private long second;
+        private int written;
+        private long leftOut;
+
+        /** Returns how many lines were left out before this one. Empty if this one must be left out too. */
+        synchronized OptionalLong take(long now) {
+            written = now == second ? written + 1 : 1;
+            second = now;
+            if (written > REFUSALS_PER_SECOND) {
+                leftOut++;
+                return OptionalLong.empty();
+            }
+            OptionalLong before = OptionalLong.of(leftOut);
+            leftOut = 0;
+            return before;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package io.keplerfs.http;
+
+import io.keplerfs.admin.Right;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** What a route asks of its caller. */
+enum Permission {
+    /** Nothing, and any web page may call it. A stranger learns nothing but the status. */
+    PUBLIC,
+
+    /** Nothing. The answer depends on the key. */
+    OPTIONAL_KEY,
+
+    /** A valid key with any rights or none, unless the gateway is open. */
+    ANY_KEY,
+
+    READ(Right.READ),
+    WRITE(Right.WRITE),
+    BUCKETS(Right.BUCKETS),
+    OPERATE(Right.OPERATE);
+
+    private final @Nullable Right right;
+
+    Permission() {
+        this(null);
+    }
+
+    Permission(@Nullable Right right) {
+        this.right = right;
+    }
+
+    /** The right that the caller needs in the bucket of the path. A path without a bucket needs it in every bucket. */
+    Optional<Right> right() {
+        return Optional.ofNullable(right);
+    }
+}

@@ -1,0 +1,117 @@
+package io.keplerfs.node;
+
+import io.keplerfs.Credentials;
+import io.keplerfs.KeplerException;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.access.AdminKey;
+import io.keplerfs.access.Authenticator;
+import io.keplerfs.access.Caller;
+import io.keplerfs.access.KeyCache;
+import io.keplerfs.access.SignedLink;
+import io.keplerfs.disk.PrivateFiles;
+import io.keplerfs.http.GatewayAccess;
+import io.keplerfs.loop.Loop;
+import io.keplerfs.spi.Keyring;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.Membership;
+import io.keplerfs.values.HttpAccess;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sets up who may call the gateway of this node, and signs the links of the application. Thread-safe once the gateway listens. */
+final class NodeAccess implements SignedLink.Signer {
+    /** Some requests wait while the keys are read. */
+    private static final Duration READ_KEYS_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Logger log = LoggerFactory.getLogger(NodeAccess.class);
+
+    private final KeplerOptions options;
+    private final boolean hasSecret;
+    private final Authenticator authenticator;
+    private volatile Optional<URI> gateway = Optional.empty();
+
+    NodeAccess(KeplerOptions options, Keyring secrets, Loop loop, Supplier<NodeParts> parts) {
+        this.options = options;
+        this.hasSecret = !secrets.isEmpty();
+        this.authenticator = new Authenticator(
+                new KeyCache(loop, () -> parts.get().cluster().storedKeys(READ_KEYS_TIMEOUT)),
+                InstantSource.system(),
+                () -> parts.get().views().clusterId(),
+                options.httpAccess().auth().map(HttpAccess.Auth.OPEN::equals).orElse(!hasSecret));
+        use(secrets);
+    }
+
+    void use(Keyring secrets) {
+        authenticator.useSecrets(secrets.secrets());
+    }
+
+    GatewayAccess forGateway(String advertisedHost, Membership membership) {
+        return new GatewayAccess(
+                options.httpAccess(),
+                authenticator,
+                options.httpTls().isPresent() ? "https" : "http",
+                advertisedHost,
+                () -> membership.members().stream().map(MemberInfo::address));
+    }
+
+    /** Called once, when the gateway has its port. */
+    void gatewayListens(URI address, RandomGenerator random, CloseStack closeStack) {
+        gateway = Optional.of(address);
+        if (!hasSecret) {
+            writeAdminKey(AdminKey.create(address.getPort(), random), closeStack);
+        }
+        if (!authenticator.isOpen()) {
+            authenticator.keys().keepFresh();
+        }
+        if (!hasSecret || options.isLoopbackOnly()) {
+            return;
+        }
+        if (authenticator.isOpen()) {
+            log.warn(
+                    "{} asks for no key, as HTTP_AUTH=open says. Every machine that reaches it can read and delete all files",
+                    address);
+        } else if (address.getScheme().equals("http")) {
+            log.warn(
+                    "{} has no TLS, so the network can read access keys and files. Set HTTP_TLS_CERT and HTTP_TLS_KEY",
+                    address);
+        }
+    }
+
+    /** A node with a full disk still starts, so that its files can be read and deleted. */
+    private void writeAdminKey(Credentials key, CloseStack closeStack) {
+        try {
+            Path directory = options.store().isPresent() ? temporaryDirectory(closeStack) : options.dataDirectory();
+            Path file = directory.resolve(AdminKey.FILE).toAbsolutePath().normalize();
+            closeStack.add(() -> Files.deleteIfExists(file));
+            Files.deleteIfExists(file);
+            PrivateFiles.write(file, key.bearerToken() + "\n");
+            authenticator.useAdminKey(key, file);
+        } catch (IOException failed) {
+            log.warn("{} cannot be written, so operators must call another node: {}", AdminKey.FILE, failed.toString());
+        }
+    }
+
+    private static Path temporaryDirectory(CloseStack closeStack) throws IOException {
+        Path directory = Files.createTempDirectory("kepler-");
+        closeStack.add(() -> Files.deleteIfExists(directory));
+        return directory;
+    }
+
+    @Override
+    public URI sign(String bucket, String key, Optional<VersionId> version, Duration lifetime) throws KeplerException {
+        Optional<URI> address = gateway;
+        return address.isEmpty()
+                ? NONE.sign(bucket, key, version, lifetime)
+                : URI.create(address.get() + authenticator.sign(Caller.ROOT, bucket, key, version, lifetime));
+    }
+}
