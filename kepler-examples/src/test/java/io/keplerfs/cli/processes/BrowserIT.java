@@ -1,0 +1,151 @@
+package io.keplerfs.cli.processes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.values.JobProgress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Opens a page of another port in a real Chromium. The node has no secret, so only the checks for browsers protect its files. */
+@Tag("long")
+class BrowserIT {
+    /** It even knows the operator's key, as if the browser remembered it. It reports what it could do. */
+    private static final String PAGE = """
+        <script type="module">
+        const node = '%s', link = '%s', headers = {Authorization: 'Bearer %s'};
+        const image = src => new Promise(done =>
+            Object.assign(new Image(), {onload: () => done(true), onerror: () => done(false), src}));
+        const call = (path, options) => fetch(node + path, options).catch(() => new Response('', {status: 599}));
+        await call('/v1/repair/scrub/pause', {method: 'POST', mode: 'no-cors'});
+        await call('/v1/repair/scrub/pause', {method: 'POST', headers});
+        await call('/v1/files/box/planted', {method: 'PUT', body: 'x', headers: {'X-Kepler-Meta-A': 'b'}});
+        const report = 'etag=' + (await call('/v1/files/box/a.svg')).headers.has('ETag')
+            + ' embedded=' + await image(node + '/v1/files/box/a.svg') + ' linked=' + await image(link);
+        await fetch('/report?' + encodeURIComponent(report));
+        </script>
+        """;
+
+    @TempDir
+    private Path home;
+
+    private final String program = ToolCheck.program("chromium");
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPageOfAnotherPortGetsInOnlyIfItsOriginIsListed(boolean listed) throws Exception {
+        HttpServer site = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        String origin = "http://127.0.0.1:" + site.getAddress().getPort();
+        try (KeplerNode node = startNode(listed ? List.of(origin) : List.of())) {
+            ClusterAdmin admin = ClusterAdmin.of(node.cluster());
+            String page = PAGE.formatted(
+                    node.httpUri().orElseThrow(),
+                    admin.accessKeys().signLink("box", "a.svg", Optional.empty(), Duration.ofHours(1)),
+                    Files.readString(home.resolve("data/admin.key")).strip());
+
+            assertThat(reportOf(site, origin, page)).isEqualTo("etag=" + listed + " embedded=false linked=true");
+            assertThat(node.cluster().bucket("box").find("planted").isPresent()).isEqualTo(listed);
+            assertThat(admin.repair().status().nodes().get(0).jobs().stream()
+                            .anyMatch(job -> job.state() == JobProgress.State.PAUSED))
+                    .isEqualTo(listed);
+        } finally {
+            site.stop(0);
+        }
+    }
+
+    @Test
+    void aReboundNameGets421() throws Exception {
+        try (KeplerNode node = startNode(List.of())) {
+            Process browser =
+                    open("--dump-dom", "http://evil.example:" + node.address().httpPort() + "/v1/files/box");
+            try {
+                assertThat(new String(browser.getInputStream().readAllBytes(), UTF_8))
+                        .contains("\"status\":421")
+                        .doesNotContain("a.svg");
+            } finally {
+                close(browser);
+            }
+        }
+    }
+
+    private KeplerNode startNode(List<String> origins) throws IOException {
+        KeplerNode node = KeplerNode.start(KeplerOptions.local("node-a", home.resolve("data"))
+                .httpAccess(access -> access.withOrigins(origins))
+                .build());
+        node.cluster()
+                .createBucket("box")
+                .put(
+                        "a.svg",
+                        "<svg xmlns='http://www.w3.org/2000/svg' width='1' height='1'/>".getBytes(UTF_8),
+                        PutOptions.defaults().withContentType("image/svg+xml"));
+        return node;
+    }
+
+    private String reportOf(HttpServer site, String origin, String page) throws Exception {
+        CompletableFuture<String> report = new CompletableFuture<>();
+        site.createContext(
+                "/report", call -> report.complete(call.getRequestURI().getQuery()));
+        site.createContext("/", call -> {
+            try (call) {
+                call.getResponseHeaders().set("Content-Type", "text/html");
+                call.sendResponseHeaders(200, 0);
+                call.getResponseBody().write(page.getBytes(UTF_8));
+            }
+        });
+        site.start();
+        Process browser = open(origin);
+        try {
+            return report.get(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        } finally {
+            close(browser);
+        }
+    }
+
+    /** The profile is not in the temporary directory of the test, because helpers of the browser write to it for a moment after its end. */
+    private Process open(String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                program,
+                "--headless",
+                "--disable-gpu",
+                "--disable-quic",
+                "--no-first-run",
+                "--no-proxy-server",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
+                "--host-resolver-rules=MAP evil.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--user-data-dir="
+                        + Files.createTempDirectory(Path.of("target"), "chromium")
+                                .toAbsolutePath()));
+        if (System.getProperty("user.name").equals("root")) {
+            command.add("--no-sandbox");
+        }
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+    }
+
+    private static void close(Process browser) throws InterruptedException {
+        browser.descendants().forEach(ProcessHandle::destroyForcibly);
+        browser.destroyForcibly().waitFor();
+    }
+}
