@@ -196,6 +196,9 @@ final class Schema {
     /** Adds {@link RegisterChecksum}. A register gets one when it is written. */
     private static final List<String> CHECKSUMS = List.of("ALTER TABLE files ADD COLUMN checksum BLOB");
 
+    /** Changes no table. It keeps out earlier releases, which cannot read manifests with a hash of inline content. */
+    private static final List<String> INLINE_HASHES = List.of();
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -207,7 +210,8 @@ final class Schema {
             PRIORITIES,
             UNREFERENCED_QUARANTINE,
             LIVE_REFERENCES,
-            CHECKSUMS);
+            CHECKSUMS,
+            INLINE_HASHES);
 
     private Schema() {}
 

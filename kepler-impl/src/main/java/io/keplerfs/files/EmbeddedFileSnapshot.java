@@ -1,12 +1,12 @@
 package io.keplerfs.files;
 
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
-import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
     public InputStream stream(long offset, long length) {
         check(offset, length);
         if (manifest.content() instanceof Manifest.Inline inline) {
-            return new ByteArrayInputStream(inline.bytes(), (int) offset, (int) length);
+            return inline.stream(info, (int) offset, (int) length);
         }
         return new ChunkStream(node, reader(offset, length), offset, offset + length);
     }
@@ -63,8 +63,12 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
     private CompletableFuture<byte[]> read(long offset, int length) {
         if (manifest.content() instanceof Manifest.Inline inline) {
-            return CompletableFuture.completedFuture(
-                    Arrays.copyOfRange(inline.bytes(), (int) offset, (int) offset + length));
+            try {
+                return CompletableFuture.completedFuture(
+                        Arrays.copyOfRange(inline.checked(info), (int) offset, (int) offset + length));
+            } catch (CorruptFileException damaged) {
+                return CompletableFuture.failedFuture(damaged);
+            }
         }
         byte[] target = new byte[length];
         FileRangeReader reader = reader(offset, length);

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
@@ -11,6 +12,10 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,9 +35,10 @@ import java.util.UUID;
  * long date, long cluster time, bool fast     see {@link WriteTime}
  * text content type
  * list of (text name, text value), by name
- * u8 content: 0 inline   bytes
+ * u8 content: 0 inline   bytes (of earlier releases)
  *             1 chunks   uint chunk size, bytes ids (32 each)
  *             2 tree     uint chunk size, uint ids per index chunk, bytes ids of index chunks (32 each)
+ *             3 inline   32 bytes SHA-256 of the content, bytes
  * </pre>
  *
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
@@ -60,11 +66,46 @@ record Manifest(
     private static final int INLINE = 0;
     private static final int CHUNKS = 1;
     private static final int TREE = 2;
+    private static final int HASHED_INLINE = 3;
 
     /** The bytes, or where they are. */
     sealed interface Content {}
 
-    record Inline(byte[] bytes) implements Content {}
+    /** A small file. The node that takes the put hashes it. Files of earlier releases have no hash. */
+    record Inline(byte[] unchecked, Optional<ChunkId> hash) implements Content {
+        Inline(byte[] bytes) {
+            this(bytes, Optional.of(ChunkId.of(ByteBuffer.wrap(bytes))));
+        }
+
+        /** Returns the bytes for a reader. Only readers check the hash, so that a damaged file can be listed and replaced. */
+        byte[] checked(FileInfo file) throws CorruptFileException {
+            if (hash.isPresent() && !hash.get().equals(ChunkId.of(ByteBuffer.wrap(unchecked)))) {
+                throw new CorruptFileException(
+                        "the content of " + file.bucket() + "/" + file.key() + " does not match its SHA-256 "
+                                + hash.get() + ". Read it through another node, and put it again");
+            }
+            return unchecked;
+        }
+
+        /** Returns a stream of a range. If the content is damaged, each read throws. */
+        InputStream stream(FileInfo file, int offset, int length) {
+            try {
+                return new ByteArrayInputStream(checked(file), offset, length);
+            } catch (CorruptFileException damaged) {
+                return new InputStream() {
+                    @Override
+                    public int read() throws IOException {
+                        throw damaged;
+                    }
+
+                    @Override
+                    public int read(byte[] into, int from, int count) throws IOException {
+                        throw damaged;
+                    }
+                };
+            }
+        }
+    }
 
     /** Data chunks. {@code ids} are their hashes one after the other. All but the last have {@code chunkSize} bytes. */
     record Chunks(int chunkSize, byte[] ids) implements Content {}
@@ -81,7 +122,9 @@ record Manifest(
         out.uint(ordered.size());
         ordered.forEach((name, value) -> out.text(name).text(value));
         if (content instanceof Inline inline) {
-            out.u8(INLINE).bytes(inline.bytes());
+            out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
+            inline.hash().ifPresent(out::chunk);
+            out.bytes(inline.unchecked());
         } else if (content instanceof Chunks chunks) {
             out.u8(CHUNKS).uint(chunks.chunkSize()).bytes(chunks.ids());
         } else if (content instanceof Tree tree) {
@@ -150,7 +193,11 @@ record Manifest(
     private static Content readContent(WireReader in) {
         int kind = in.u8();
         return switch (kind) {
-            case INLINE -> new Inline(in.bytes());
+            case INLINE -> new Inline(in.bytes(), Optional.empty());
+            case HASHED_INLINE -> {
+                ChunkId hash = in.chunk();
+                yield new Inline(in.bytes(), Optional.of(hash));
+            }
             case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
             case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));
             default -> throw new MalformedMessageException("manifest content of kind " + kind);

@@ -92,7 +92,9 @@ public final class SalvagedVersionReader {
 
     /** The content. Needs memory for one chunk. Throws {@link CorruptFileException} for a chunk without a good copy. */
     public InputStream open(Function<ChunkId, Optional<ByteBuffer>> chunks) {
-        return new Content(chunks);
+        return live().content() instanceof Manifest.Inline inline
+                ? inline.stream(info(), 0, inline.unchecked().length)
+                : new Content(chunks);
     }
 
     /** Reads the content chunk by chunk. */
@@ -108,9 +110,7 @@ public final class SalvagedVersionReader {
             this.left = live().sizeBytes();
             Manifest.Content content = live().content();
             ByteBuffer tree = ByteBuffer.allocate(0);
-            if (content instanceof Manifest.Inline inline) {
-                data = ByteBuffer.wrap(inline.bytes());
-            } else if (content instanceof Manifest.Chunks direct) {
+            if (content instanceof Manifest.Chunks direct) {
                 index = ByteBuffer.wrap(direct.ids());
             } else if (content instanceof Manifest.Tree indexed) {
                 tree = ByteBuffer.wrap(indexed.indexIds());

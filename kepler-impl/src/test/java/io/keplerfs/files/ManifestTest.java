@@ -10,6 +10,7 @@ import io.keplerfs.wire.WireWriter;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
@@ -27,6 +28,7 @@ class ManifestTest {
     private static List<Manifest.Content> contents() {
         return List.of(
                 new Manifest.Inline(new byte[] {1, 2, 3}),
+                new Manifest.Inline(new byte[] {1, 2, 3}, Optional.empty()),
                 new Manifest.Chunks(4 << 20, new byte[64]),
                 new Manifest.Tree(4 << 20, 8192, new byte[96]));
     }
