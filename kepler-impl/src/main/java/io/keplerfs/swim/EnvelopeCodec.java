@@ -2,6 +2,8 @@ package io.keplerfs.swim;
 
 import io.keplerfs.swim.DropLog.Reason;
 import io.keplerfs.wire.MalformedMessageException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -68,14 +70,45 @@ final class EnvelopeCodec {
     @Nullable
     Envelope decode(byte[] bytes, Object from) {
         try {
-            Seal.Unwrapped unwrapped = seal.unwrap(bytes);
-            return new Envelope(unwrapped.cluster(), GossipCodec.decode(unwrapped.message()));
+            return decode(seal.unwrap(bytes), from);
         } catch (DroppedPacketException refused) {
-            drops.count(refused.reason(), from, String.valueOf(refused.getMessage()));
-        } catch (MalformedMessageException malformed) {
-            drops.count(Reason.MALFORMED, from, String.valueOf(malformed.getMessage()));
+            drop(refused, from);
+            return null;
         }
-        return null;
+    }
+
+    /** Reads the rest of an envelope from a connection. Returns null like the other methods. */
+    @Nullable
+    Envelope decode(Seal.Opened opened, InputStream rest, Object from) throws IOException {
+        try {
+            return decode(opened.readRest(rest), from);
+        } catch (DroppedPacketException refused) {
+            drop(refused, from);
+            return null;
+        }
+    }
+
+    private @Nullable Envelope decode(Seal.Unwrapped unwrapped, Object from) {
+        try {
+            return new Envelope(unwrapped.cluster(), GossipCodec.decode(unwrapped.message()));
+        } catch (MalformedMessageException malformed) {
+            drop(Reason.MALFORMED, from, String.valueOf(malformed.getMessage()));
+            return null;
+        }
+    }
+
+    /** Returns null if {@link Seal#open} refuses the first piece. */
+    Seal.@Nullable Opened open(byte[] start, int length, Object from) {
+        try {
+            return seal.open(start, length);
+        } catch (DroppedPacketException refused) {
+            drop(refused, from);
+            return null;
+        }
+    }
+
+    private void drop(DroppedPacketException refused, Object from) {
+        drop(refused.reason(), from, String.valueOf(refused.getMessage()));
     }
 
     void drop(Reason reason, Object from, String detail) {

@@ -1,15 +1,15 @@
 package io.keplerfs.swim;
 
+import io.keplerfs.lobby.Lobby;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.channels.DatagramChannel;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A UDP socket and a TCP server socket that are bound to the same port number. */
-record GossipSockets(DatagramChannel udp, ServerSocket tcp, int port) implements AutoCloseable {
+record GossipSockets(DatagramChannel udp, Lobby tcp, int port) implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(GossipSockets.class);
 
     /** A port that is free for TCP is nearly always free for UDP. So many misses in a row have another cause. */
@@ -31,11 +31,9 @@ record GossipSockets(DatagramChannel udp, ServerSocket tcp, int port) implements
     }
 
     private static GossipSockets bindBoth(InetAddress address, int port) throws IOException {
-        ServerSocket tcp = new ServerSocket();
+        Lobby tcp = Lobby.bind(new InetSocketAddress(address, port));
         try {
-            tcp.setReuseAddress(true);
-            tcp.bind(new InetSocketAddress(address, port));
-            int bound = tcp.getLocalPort();
+            int bound = tcp.port();
             return new GossipSockets(openUdp(new InetSocketAddress(address, bound)), tcp, bound);
         } catch (IOException failed) {
             tcp.close();

@@ -1,14 +1,15 @@
 package io.keplerfs.swim;
 
+import io.keplerfs.lobby.Lobby;
 import io.keplerfs.swim.DropLog.Reason;
 import io.keplerfs.swim.EnvelopeCodec.Envelope;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,12 +17,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends requests to other nodes and answers theirs, each over a TCP connection of its own: {@code u32 length, envelope} each
  * way. The answer to a request that cannot be opened has the length 0, which tells a stranger nothing about the secret.
- * Thread-safe.
+ * A caller waits in the {@link Lobby}, and gets a thread when the first piece of its envelope was good. Thread-safe.
  *
  * <p>For maintainers: sockets block, and a peer may stop reading or writing at any byte. So each socket has one deadline. The
  * membership's thread calls {@link #closeOverdue} again and again, which closes the expired sockets and so ends the blocked
@@ -50,12 +51,15 @@ final class TcpExchanges implements AutoCloseable {
     private static final int MAX_ASKING = 8;
     private static final int MAX_WAITING_TO_ASK = 256;
 
-    /** Bounds the memory that strangers can use. Each thread holds at most one message. */
     private static final int MAX_ANSWERING = 16;
 
-    private static final long ACCEPT_RETRY_NANOS = Duration.ofMillis(50).toNanos();
-    private static final int READ_AT_ONCE_BYTES = 64 << 10;
+    /** For all requests of more than one piece. It bounds the memory even without a secret, when anybody can send them. */
+    private static final int LONG_REQUESTS_BYTES = 2 * GossipCodec.MAX_STREAM_BYTES;
 
+    /** A long request counts at least this much, so that half of the threads are left for joins and pings. */
+    private static final int LEAST_SHARE_BYTES = LONG_REQUESTS_BYTES / (MAX_ANSWERING / 2);
+
+    private final Semaphore longRequests = new Semaphore(LONG_REQUESTS_BYTES);
     private final EnvelopeCodec codec;
     private final AddressResolver resolver;
     private final TrafficCounters counters;
@@ -110,13 +114,18 @@ final class TcpExchanges implements AutoCloseable {
         Socket socket = new Socket();
         try (socket) {
             limit(socket);
+            byte[] sealed = codec.encode(request); // before the connect, to be in the lobby for a moment only
             socket.connect(resolver.resolve(address), CONNECT_MILLIS);
             socket.setTcpNoDelay(true);
-            write(socket, codec.encode(request));
-            byte[] answer = read(socket);
-            Envelope envelope = answer.length == 0 ? null : codec.decode(answer, address);
+            write(socket, sealed);
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            int length = checkLength(in.readInt(), address);
+            byte[] start = new byte[startBytes(length)];
+            in.readFully(start);
+            Seal.Opened opened = length == 0 ? null : codec.open(start, length, address);
+            Envelope envelope = opened == null ? null : readRest(socket, opened, length);
             isRefused = envelope == null;
-            if (answer.length == 0) {
+            if (length == 0) {
                 codec.drop(Reason.BROKEN_SEAL, address, "it cannot open the messages of this node");
             } else if (envelope != null && envelope.message() instanceof GossipMessage.Reply) {
                 reply = envelope;
@@ -147,36 +156,72 @@ final class TcpExchanges implements AutoCloseable {
      *
      * @param answerer returns the reply to a request, or null for none; called on several threads
      */
-    void serve(ServerSocket connections, Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer) {
-        while (!closed && !connections.isClosed()) {
-            try {
-                Socket caller = connections.accept();
-                hand(caller, answerer);
-            } catch (IOException failed) {
-                if (!connections.isClosed()) {
-                    log.warn("cannot accept gossip connections: {}. Retrying", failed.toString());
-                    // The usual cause is a lack of file descriptors, and an immediate retry would only burn CPU time.
-                    LockSupport.parkNanos(ACCEPT_RETRY_NANOS);
-                }
+    void serve(Lobby lobby, Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer) {
+        Lobby.Protocol requests = new Lobby.Protocol() {
+            @Override
+            public int openingBytes(ByteBuffer received) {
+                return Integer.BYTES + (received.remaining() < Integer.BYTES ? 0 : startBytes(received.getInt()));
             }
-        }
+
+            @Override
+            public void opened(SocketChannel channel, ByteBuffer opening) throws IOException {
+                admit(channel.socket(), opening, answerer);
+            }
+
+            @Override
+            public void dropped(SocketChannel channel, boolean overdue) {
+                (overdue ? counters.overdue : counters.overloaded).increment();
+            }
+        };
+        lobby.run(requests, Duration.ofNanos(DEADLINE_NANOS), nanoClock);
     }
 
-    private void hand(Socket caller, Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer)
+    private void admit(
+            Socket caller, ByteBuffer opening, Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer)
             throws IOException {
-        try {
-            answering.execute(() -> answerNow(caller, answerer));
-        } catch (RejectedExecutionException full) {
+        int length = checkLength(opening.getInt(), caller.getRemoteSocketAddress());
+        byte[] start = new byte[opening.remaining()];
+        opening.get(start);
+        Seal.Opened opened = codec.open(start, length, caller.getRemoteSocketAddress());
+        if (opened == null) {
+            write(caller, new byte[0]);
+            caller.close();
+        } else if (!startAnswer(length, () -> answerNow(caller, opened, length, answerer))) {
             counters.overloaded.increment();
             caller.close();
         }
     }
 
-    private void answerNow(Socket caller, Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer) {
+    /** Returns false if there is no thread or no memory for a request of this length. */
+    private boolean startAnswer(int length, Runnable answer) {
+        int share = length <= Seal.START_BYTES ? 0 : Math.max(length, LEAST_SHARE_BYTES);
+        if (!longRequests.tryAcquire(share)) {
+            return false;
+        }
+        try {
+            answering.execute(() -> {
+                try {
+                    answer.run();
+                } finally {
+                    longRequests.release(share);
+                }
+            });
+            return true;
+        } catch (RejectedExecutionException full) {
+            longRequests.release(share);
+            return false;
+        }
+    }
+
+    private void answerNow(
+            Socket caller,
+            Seal.Opened opened,
+            int length,
+            Function<Envelope, CompletableFuture<@Nullable Envelope>> answerer) {
         try (caller) {
             limit(caller);
             caller.setTcpNoDelay(true);
-            Envelope envelope = codec.decode(read(caller), caller.getRemoteSocketAddress());
+            Envelope envelope = readRest(caller, opened, length);
             if (envelope == null) {
                 write(caller, new byte[0]);
                 return;
@@ -209,33 +254,36 @@ final class TcpExchanges implements AutoCloseable {
     private void write(Socket socket, byte[] bytes) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
         out.writeInt(bytes.length);
-        out.write(bytes);
+        // The JDK keeps a direct buffer per thread, as large as its largest write.
+        for (int done = 0; done < bytes.length; done += Seal.START_BYTES) {
+            out.write(bytes, done, Math.min(Seal.START_BYTES, bytes.length - done));
+        }
         out.flush();
         counters.streamBytesSent.add(Integer.BYTES + bytes.length);
     }
 
-    private byte[] read(Socket socket) throws IOException {
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        int length = in.readInt();
-        if (length < 0 || length > GossipCodec.MAX_STREAM_BYTES) {
-            codec.drop(
-                    length < 0 ? Reason.MALFORMED : Reason.OVERSIZED,
-                    socket.getRemoteSocketAddress(),
-                    "it announces " + length + " bytes");
+    private static boolean isAllowed(int length) {
+        return length >= 0 && length <= GossipCodec.MAX_STREAM_BYTES;
+    }
+
+    /** Returns how many bytes of an envelope a node reads before it decides about the rest. */
+    private static int startBytes(int length) {
+        return isAllowed(length) ? Math.min(length, Seal.START_BYTES) : 0;
+    }
+
+    private int checkLength(int length, Object from) throws IOException {
+        if (!isAllowed(length)) {
+            codec.drop(length < 0 ? Reason.MALFORMED : Reason.OVERSIZED, from, "it announces " + length + " bytes");
             throw new IOException("a message of " + length + " bytes was announced, at most "
                     + GossipCodec.MAX_STREAM_BYTES + " are allowed");
         }
-        // Memory grows with the received bytes, not with the announced length.
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.min(length, READ_AT_ONCE_BYTES));
-        while (bytes.size() < length) {
-            byte[] part = in.readNBytes(Math.min(length - bytes.size(), READ_AT_ONCE_BYTES));
-            if (part.length == 0) {
-                throw new IOException("the connection ended after " + bytes.size() + " of " + length + " bytes");
-            }
-            bytes.writeBytes(part);
-        }
+        return length;
+    }
+
+    private @Nullable Envelope readRest(Socket socket, Seal.Opened opened, int length) throws IOException {
+        Envelope envelope = codec.decode(opened, socket.getInputStream(), socket.getRemoteSocketAddress());
         counters.streamBytesReceived.add(Integer.BYTES + length);
-        return bytes.toByteArray();
+        return envelope;
     }
 
     /** The caller removes the socket from {@link #deadlines} when it is done. */

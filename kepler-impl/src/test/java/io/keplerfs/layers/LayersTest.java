@@ -54,11 +54,12 @@ class LayersTest {
         layers.put("wire", List.of());
         layers.put("listen", List.of());
         layers.put("tls", List.of());
+        layers.put("lobby", List.of());
         layers.put("ring", List.of("wire"));
         layers.put("rpc", List.of("wire"));
         List<String> pure = List.of("loop", "wire", "ring", "rpc");
-        layers.put("swim", List.of("wire"));
-        layers.put("tcp", List.of("wire"));
+        layers.put("swim", List.of("wire", "lobby"));
+        layers.put("tcp", List.of("wire", "lobby", "tls"));
         layers.put("disk", List.of("wire"));
         layers.put("memory", List.of("wire"));
         layers.put("access", List.of("loop", "wire"));

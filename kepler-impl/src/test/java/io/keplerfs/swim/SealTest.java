@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.swim.DropLog.Reason;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -14,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SealTest {
     private static final byte[] MESSAGE = "node-7 is alive".getBytes(StandardCharsets.UTF_8);
@@ -40,6 +43,28 @@ class SealTest {
         assertThat(opened.cluster()).isEqualTo(CLUSTER);
         assertThat(envelope).hasSize(MESSAGE.length + Seal.OVERHEAD_BYTES);
         assertThat(new String(envelope, StandardCharsets.ISO_8859_1)).doesNotContain("node-7");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, Seal.PIECE_BYTES, Seal.PIECE_BYTES + 1, 2 * Seal.PIECE_BYTES, 100_000})
+    void messagesOfAnyNumberOfPiecesArriveWhole(int size) throws Exception {
+        byte[] message = new byte[size];
+        random.nextBytes(message);
+
+        assertThat(receiver.unwrap(sender.wrap(CLUSTER, message)).message()).isEqualTo(message);
+        assertThat(none.unwrap(none.wrap(CLUSTER, message)).message()).isEqualTo(message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "01", "12", "2", "021", "011", "0122"})
+    void piecesCannotBeLeftOutSwappedOrRepeated(String order) {
+        byte[] whole = sender.wrap(CLUSTER, new byte[3 * Seal.PIECE_BYTES]);
+        int piece = (whole.length - Seal.START_BYTES) / 2;
+        int header = Seal.START_BYTES - piece;
+        ByteBuffer forged = ByteBuffer.allocate(header + order.length() * piece).put(whole, 0, header);
+        order.chars().forEach(digit -> forged.put(whole, header + (digit - '0') * piece, piece));
+
+        refused(Reason.BROKEN_SEAL, receiver, forged.array());
     }
 
     @Test

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.lobby.Lobby;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -277,29 +279,56 @@ class SwimMembershipTest {
     }
 
     @Test
-    void silentConnectionsAreFewAndEndAtTheirDeadline() throws Exception {
+    void silentConnectionsAreFewKeepNoNodeOutAndEndAtTheirDeadline() throws Exception {
         LoopbackNode one = node(1, 1, ONE).start("", List.of());
         List<Socket> silent = new ArrayList<>();
         try {
-            for (int i = 0; i < 40; i++) {
+            for (int i = 0; i < Lobby.CAPACITY + 24; i++) {
                 silent.add(connect(one));
             }
             eventually(() -> one.membership.counters().overloaded.sum() >= 24);
-            assertThat(one.threads.stream().filter(Thread::isAlive)).hasSizeLessThanOrEqualTo(3 + 16 + 8);
+            assertThat(one.threads.stream().filter(Thread::isAlive)).hasSizeLessThanOrEqualTo(3 + 8);
+            LoopbackNode two = node(2, 1, ONE).start("", List.of(one.seed()));
+            eventually(() -> two.believes(one, MemberState.ALIVE));
 
             skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
 
             for (Socket socket : silent) {
                 assertThat(endOf(socket)).isTrue();
             }
-            assertThat(one.membership.counters().overdue.sum()).isEqualTo(16);
+            assertThat(one.membership.counters().overdue.sum()).isPositive();
         } finally {
             for (Socket socket : silent) {
                 socket.close();
             }
         }
-        LoopbackNode two = node(2, 1, ONE).start("", List.of(one.seed()));
-        eventually(() -> two.believes(one, MemberState.ALIVE));
+    }
+
+    @Test
+    void aLongMessageIsRefusedAtItsFirstPieceIfThatIsForgedOrRepeated() throws Exception {
+        LoopbackNode one = node(1, 1, ONE).start("the right secret", List.of());
+        byte[] sealed = new Seal(Keyring.of("the right secret"), new Random(9)).wrap(ONE, new byte[100_000]);
+        byte[] forged = sealed.clone();
+        forged[100] ^= 1;
+
+        assertThat(answerLength(one, forged, Seal.START_BYTES)).isZero();
+        assertThat(one.membership.counters().brokenSeals.sum()).isOne();
+        // The seal is good, so the node reads to the end and finds that zeros are no message.
+        assertThat(answerLength(one, sealed, sealed.length)).isZero();
+        assertThat(one.membership.counters().malformed.sum()).isOne();
+        assertThat(answerLength(one, sealed, Seal.START_BYTES)).isZero();
+        assertThat(one.membership.counters().replayed.sum()).isOne();
+    }
+
+    private static int answerLength(LoopbackNode node, byte[] envelope, int sentBytes) throws IOException {
+        try (Socket socket = connect(node)) {
+            socket.getOutputStream()
+                    .write(ByteBuffer.allocate(4 + sentBytes)
+                            .putInt(envelope.length)
+                            .put(envelope, 0, sentBytes)
+                            .array());
+            return new DataInputStream(socket.getInputStream()).readInt();
+        }
     }
 
     private static Socket connect(LoopbackNode node) throws IOException {
