@@ -127,6 +127,11 @@ public final class KeplerOptions {
         return values.httpTls;
     }
 
+    /** See {@link Builder#nodeTls}. Empty if the node needs no certificate files. */
+    public Optional<TlsFiles> nodeTls() {
+        return values.nodeTls;
+    }
+
     /** See {@link Builder#gossipPort}. */
     public int gossipPort() {
         return values.gossipPort;
@@ -276,6 +281,7 @@ public final class KeplerOptions {
                 "advertiseHost=" + advertiseHost(),
                 "httpPort=" + httpPort(),
                 "httpTls=" + httpTls().map(TlsFiles::toString).orElse("(none)"),
+                "nodeTls=" + nodeTls().map(TlsFiles::toString).orElse("(none)"),
                 "gossipPort=" + gossipPort(),
                 "transferPort=" + transferPort(),
                 "replicationFactor=" + replicationFactor(),
@@ -311,6 +317,7 @@ public final class KeplerOptions {
         private @Nullable String advertiseHost;
         private int httpPort = 3000;
         private Optional<TlsFiles> httpTls = Optional.empty();
+        private Optional<TlsFiles> nodeTls = Optional.empty();
         private int gossipPort = 4000;
         private int transferPort = 5000;
         private int replicationFactor = 3;
@@ -435,6 +442,16 @@ public final class KeplerOptions {
          */
         public Builder httpTls(Path certificate, Path key) {
             httpTls = Optional.of(new TlsFiles(certificate, key, Optional.empty()));
+            return this;
+        }
+
+        /**
+         * Makes other nodes need a certificate from these authorities, besides the {@link #clusterSecret}. The certificate of a node
+         * names its {@link #advertiseHost}, and serves it as server and as client. By default, nodes with a secret speak TLS with
+         * certificates that they make themselves.
+         */
+        public Builder nodeTls(Path certificate, Path key, Path authorities) {
+            nodeTls = Optional.of(new TlsFiles(certificate, key, Optional.of(authorities)));
             return this;
         }
 
@@ -684,6 +701,11 @@ public final class KeplerOptions {
          */
         public KeplerOptions build() {
             checkAccess();
+            if (nodeTls.isPresent() && clusterSecrets.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
+                                + "Set one (CLUSTER_SECRET, clusterSecret)");
+            }
             KeplerOptions options = new KeplerOptions(copy());
             Duration wait = options.probeTimeout();
             if (wait.isNegative() || wait.isZero() || wait.compareTo(options.probeInterval()) >= 0) {
@@ -748,6 +770,7 @@ public final class KeplerOptions {
             copy.advertiseHost = advertiseHost;
             copy.httpPort = httpPort;
             copy.httpTls = httpTls;
+            copy.nodeTls = nodeTls;
             copy.gossipPort = gossipPort;
             copy.transferPort = transferPort;
             copy.replicationFactor = replicationFactor;

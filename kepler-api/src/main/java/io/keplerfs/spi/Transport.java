@@ -57,7 +57,7 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Proves this node's membership with the first of these secrets and accepts all of them from now on. Only after {@link
-     * #start}. Does not block. Open connections and their calls continue.
+     * #start}. Does not block. Connections that were opened with a secret that is missing here end. All other calls continue.
      */
     void use(Keyring keys);
 

@@ -131,9 +131,11 @@ final class NodeStartup {
         Backups backups = new Backups(store);
         Listeners listeners = closeStack.add(new Listeners(threads.of("events")));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
+        Optional<Supplier<TlsIdentity>> certificates =
+                watch(options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
         Transport transport = closeStack.add(options.transport()
                 .<Transport>map(Supplier::get)
-                .orElseGet(() -> new TcpTransport(System::nanoTime, random)));
+                .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates)));
         Membership membership = closeStack.add(options.membership()
                 .<Membership>map(Supplier::get)
                 .orElseGet(() -> new SwimMembership(System::nanoTime, random)));

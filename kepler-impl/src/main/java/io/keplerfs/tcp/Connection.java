@@ -1,7 +1,7 @@
 package io.keplerfs.tcp;
 
 import io.keplerfs.spi.Lane;
-import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * writes. Any thread may end the connection, which wakes both.
  */
 final class Connection {
+    static final String SECRET_REMOVED = "the cluster secret with which it was opened was removed";
+
     private final TransportContext context;
-    private final SocketChannel channel;
+    private final Handshake.Greeted greeted;
     private final FrameReader reader;
     private final FrameWriter writer;
     private final AtomicReference<@Nullable String> end = new AtomicReference<>();
@@ -20,11 +22,11 @@ final class Connection {
     private volatile long awaitingSinceNanos;
     private volatile long endedNanos;
 
-    Connection(TransportContext context, SocketChannel channel, Lane lane) {
+    Connection(TransportContext context, Handshake.Greeted greeted, Lane lane) {
         this.context = context;
-        this.channel = channel;
-        reader = new FrameReader(channel, lane, () -> lastReceivedNanos = context.now());
-        writer = new FrameWriter(channel, () -> lastSentNanos = context.now());
+        this.greeted = greeted;
+        reader = new FrameReader(greeted.channel(), lane, () -> lastReceivedNanos = context.now());
+        writer = new FrameWriter(greeted.channel(), () -> lastSentNanos = context.now());
         lastReceivedNanos = context.now();
         lastSentNanos = lastReceivedNanos;
         awaitingSinceNanos = lastReceivedNanos;
@@ -64,6 +66,17 @@ final class Connection {
         return lastReceivedNanos - since < 0 && context.passed(context.timings().silence(), since);
     }
 
+    /** Returns whether this node no longer accepts the secret of the greeting. */
+    boolean hasRemovedSecret() {
+        return hasFormerSecret() && !context.keys().get().secrets().contains(greeted.secret());
+    }
+
+    /** Returns whether this node would greet with another secret now. */
+    boolean hasFormerSecret() {
+        List<String> secrets = context.keys().get().secrets();
+        return !greeted.secret().equals(secrets.isEmpty() ? "" : secrets.get(0));
+    }
+
     /** Closes the socket. The first call returns true, and its reason is kept. */
     boolean end(String reason) {
         if (!ended()) {
@@ -71,7 +84,7 @@ final class Connection {
         }
         boolean first = end.compareAndSet(null, reason);
         if (first) {
-            Sockets.close(channel);
+            Sockets.close(greeted.channel());
         }
         return first;
     }

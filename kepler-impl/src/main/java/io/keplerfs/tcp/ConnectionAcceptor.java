@@ -1,46 +1,39 @@
 package io.keplerfs.tcp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.lobby.Lobby;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.wire.MalformedMessageException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Accepts connections at the transfer port of this node. Strangers are cut off after a short time, and only a few may wait. */
-final class ConnectionAcceptor {
+/** Greets the callers at the transfer port of this node. A caller waits in the {@link Lobby} until its opening has earned it a thread. */
+final class ConnectionAcceptor implements Lobby.Protocol {
     private static final Logger log = LoggerFactory.getLogger(ConnectionAcceptor.class);
 
-    /** Each stranger costs one thread until its greeting is over. */
+    /** Each caller behind the lobby costs one thread and 200 KiB until its greeting is over. */
     static final int MAX_UNPROVEN = 64;
     /** Each connection costs two threads. This is enough for two lanes of 500 nodes. */
     static final int MAX_CONNECTIONS = 1000;
     /** A peer uses one connection per lane. Others are left over from broken connections. */
     static final int MAX_CONNECTIONS_PER_LANE = 4;
 
-    /** Connections that the kernel holds while the accepting thread is busy. */
-    private static final int BACKLOG = 128;
-    /** After a failed accept (too many open files) another one would fail at once. */
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
     private final TransportContext context;
     private final Transport.Handler handler;
     private final BodyPool bodies;
     private final Runnable wakeTicker;
-    private final ServerSocketChannel server;
+    private final Lobby lobby;
     private final Handshake handshake;
     private final UnprovenConnections unproven;
     private final LogLimit refusalLog;
@@ -55,17 +48,13 @@ final class ConnectionAcceptor {
      * @param wakeTicker called when a time limit begins
      */
     ConnectionAcceptor(
-            TransportContext context,
-            Transport.Handler handler,
-            BodyPool bodies,
-            Runnable wakeTicker,
-            ServerSocketChannel server) {
+            TransportContext context, Transport.Handler handler, BodyPool bodies, Runnable wakeTicker, Lobby lobby) {
         this.context = context;
         this.handler = handler;
         this.bodies = bodies;
         this.wakeTicker = wakeTicker;
-        this.server = server;
-        handshake = new Handshake(context.id(), context.keys(), context.random());
+        this.lobby = lobby;
+        handshake = context.newHandshake();
         unproven = new UnprovenConnections(context, MAX_UNPROVEN);
         refusalLog = new LogLimit(context.nanoClock());
         errorLog = new LogLimit(context.nanoClock());
@@ -74,71 +63,78 @@ final class ConnectionAcceptor {
     /**
      * @throws IOException with host, port and the setting to change
      */
-    static ServerSocketChannel bind(String host, int port) throws IOException {
-        ServerSocketChannel server = ServerSocketChannel.open();
-        boolean bound = false;
+    static Lobby bind(String host, int port) throws IOException {
         try {
-            server.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             InetSocketAddress address = new InetSocketAddress(host, port);
             if (address.isUnresolved()) {
                 throw new IOException(
                         "host " + host + " is not known: set bindHost (BIND_HOST) to an address of this machine");
             }
-            server.bind(address, BACKLOG);
-            bound = true;
-            return server;
+            return Lobby.bind(address);
         } catch (java.net.SocketException inUse) {
             throw new IOException(
                     "cannot listen for transfers on " + host + ":" + port + " (" + Sockets.reason(inUse)
                             + "). Set a free port (TRANSFER_PORT, transferPort) and an address of this machine (BIND_HOST, bindHost)",
                     inUse);
-        } finally {
-            if (!bound) {
-                Sockets.close(server);
-            }
         }
     }
 
-    // The accepting thread.
+    // The thread of the lobby.
 
     void run() {
-        while (!closed) {
-            try {
-                start(server.accept());
-            } catch (ClosedChannelException end) {
-                return;
-            } catch (IOException failed) {
-                log.warn("cannot accept a connection, trying again: {}", Sockets.reason(failed));
-                LockSupport.parkNanos(PAUSE_NANOS);
-            }
-        }
+        lobby.run(this, context.timings().greeting(), context.nanoClock());
     }
 
-    private void start(SocketChannel channel) throws IOException {
+    @Override
+    public int openingBytes(ByteBuffer received) {
+        return Handshake.openingBytes(received);
+    }
+
+    @Override
+    public void dropped(SocketChannel channel, boolean overdue) {
+        logRefusal(
+                Sockets.remote(channel),
+                overdue
+                        ? "it did not greet within " + context.timings().greeting()
+                        : "too many strangers are connected",
+                false);
+    }
+
+    @Override
+    public void opened(SocketChannel channel, ByteBuffer opening) {
         if (handler.silent()) {
             Sockets.close(channel);
             return;
         }
-        boolean started = false;
-        unproven.add(channel, context.timings().greeting());
         try {
-            context.threads().start("tcp-serve", () -> serve(channel));
+            handshake.screen(channel, opening);
+            start(channel, opening);
+        } catch (IOException | MalformedMessageException failure) {
+            logFailure(Sockets.remote(channel), failure);
+            Sockets.close(channel);
+        }
+    }
+
+    private void start(SocketChannel channel, ByteBuffer opening) throws IOException {
+        boolean started = false;
+        unproven.add(channel, context.greetingLimit());
+        try {
+            context.threads().start("tcp-serve", () -> serve(channel, opening));
             started = true;
             wakeTicker.run();
         } finally {
             if (!started) {
                 unproven.remove(channel);
-                Sockets.close(channel);
             }
         }
     }
 
     // One thread per connection.
 
-    private void serve(SocketChannel channel) {
+    private void serve(SocketChannel channel, ByteBuffer opening) {
         IncomingConnection accepted = null;
         try {
-            accepted = greet(channel);
+            accepted = greet(channel, opening);
         } finally {
             unproven.remove(channel);
             if (accepted == null) {
@@ -150,26 +146,29 @@ final class ConnectionAcceptor {
         }
     }
 
-    private @Nullable IncomingConnection greet(SocketChannel channel) {
+    private @Nullable IncomingConnection greet(SocketChannel channel, ByteBuffer opening) {
         String remote = Sockets.remote(channel);
         try {
             Sockets.configure(channel);
-            return welcome(channel, handshake.receive(channel));
-        } catch (GreetingRefusedException refused) {
-            logRefusal(remote, refused.getMessage(), refused.needsOperator());
-        } catch (MalformedMessageException garbage) {
-            logRefusal(remote, garbage.getMessage(), false);
-        } catch (ClosedChannelException timedOut) {
+            return welcome(channel, handshake.receive(channel, opening));
+        } catch (IOException | MalformedMessageException failure) {
+            logFailure(remote, failure);
+            return null;
+        }
+    }
+
+    private void logFailure(String remote, Exception failure) {
+        if (failure instanceof EOFException) {
+            log.debug("connection from {} ended during its greeting", remote);
+        } else if (failure instanceof ClosedChannelException) {
+            logRefusal(
+                    remote, "it did not greet within " + context.greetingLimit() + ", or too many others greet", false);
+        } else {
             logRefusal(
                     remote,
-                    "it did not greet within " + context.timings().greeting() + ", or too many strangers are connected",
-                    false);
-        } catch (EOFException left) {
-            log.debug("connection from {} ended before its greeting", remote);
-        } catch (IOException broken) {
-            logRefusal(remote, Sockets.reason(broken), false);
+                    failure.getMessage(),
+                    failure instanceof GreetingRefusedException refused && refused.needsOperator());
         }
-        return null;
     }
 
     private void logRefusal(String remote, @Nullable String reason, boolean needsOperator) {
@@ -183,9 +182,9 @@ final class ConnectionAcceptor {
 
     private IncomingConnection welcome(SocketChannel channel, Handshake.Caller caller) throws IOException {
         IncomingConnection connection = new IncomingConnection(
-                context, handler, bodies, caller, new Connection(context, channel, caller.lane()), errorLog);
+                context, handler, bodies, caller, new Connection(context, caller.greeted(), caller.lane()), errorLog);
         if (!add(connection)) {
-            handshake.refuse(channel, Greeting.Verdict.BUSY);
+            handshake.refuse(caller.greeted().channel(), Greeting.Verdict.BUSY);
             throw new GreetingRefusedException(
                     "node " + caller.id() + " already has " + MAX_CONNECTIONS_PER_LANE
                             + " busy connections, or all nodes together have " + MAX_CONNECTIONS,
@@ -193,7 +192,7 @@ final class ConnectionAcceptor {
         }
         boolean welcomed = false;
         try {
-            handshake.welcome(channel, caller);
+            handshake.welcome(caller);
             welcomed = true;
             log.debug("node {} ({}) connected from {}", caller.id(), caller.lane(), Sockets.remote(channel));
             return connection;
@@ -214,7 +213,7 @@ final class ConnectionAcceptor {
             List<IncomingConnection> samePeer = incoming.stream()
                     .filter(one -> one.from().equals(next.from()) && one.lane() == next.lane() && one.isReading())
                     .toList();
-            if (closed || incoming.size() >= MAX_CONNECTIONS) {
+            if (closed || next.connection().hasRemovedSecret() || incoming.size() >= MAX_CONNECTIONS) {
                 return false;
             }
             if (samePeer.size() >= MAX_CONNECTIONS_PER_LANE) {
@@ -244,6 +243,13 @@ final class ConnectionAcceptor {
         return List.copyOf(incoming);
     }
 
+    /** Ends the connections whose secret was removed. */
+    void checkSecrets() {
+        all().stream()
+                .filter(one -> one.connection().hasRemovedSecret())
+                .forEach(one -> one.end(Connection.SECRET_REMOVED));
+    }
+
     /** Applies the time limits. Returns whether one may expire soon. */
     boolean tick() {
         unproven.tick();
@@ -268,7 +274,7 @@ final class ConnectionAcceptor {
 
     void close() {
         closed = true;
-        Sockets.close(server);
+        lobby.close();
         unproven.close();
         all().forEach(one -> one.end("this node is closing"));
     }

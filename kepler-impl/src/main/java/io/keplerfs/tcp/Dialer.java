@@ -29,7 +29,7 @@ final class Dialer {
     Dialer(TransportContext context, UnprovenConnections unproven) {
         this.context = context;
         this.unproven = unproven;
-        handshake = new Handshake(context.id(), context.keys(), context.random());
+        handshake = context.newHandshake();
     }
 
     /**
@@ -62,20 +62,17 @@ final class Dialer {
 
     private Connection dial(InetSocketAddress address, Peer peer, Lane lane) throws IOException {
         SocketChannel channel = SocketChannel.open();
-        unproven.add(channel, context.timings().connect().plus(context.timings().greeting()));
+        unproven.add(channel, context.timings().connect().plus(context.greetingLimit()));
         boolean open = false;
         try {
             Sockets.configure(channel);
-            connect(channel, address);
-            handshake.call(channel, peer, lane);
-            Connection connection = new Connection(context, channel, lane);
+            Handshake.Greeted greeted = handshake.call(channel, () -> connect(channel, address), peer, lane);
+            Connection connection = new Connection(context, greeted, lane);
             open = true;
             return connection;
         } catch (ClosedChannelException timedOut) {
             throw new IOException(
-                    "it accepts connections but does not greet within "
-                            + context.timings().greeting(),
-                    timedOut);
+                    "it accepts connections but does not greet within " + context.greetingLimit(), timedOut);
         } catch (MalformedMessageException stranger) {
             throw new IOException(stranger.getMessage(), stranger);
         } finally {

@@ -7,21 +7,21 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Encodes and decodes the four messages that open a connection. All numbers are big-endian, all lengths fixed.
+ * Encodes and decodes the four messages that open a connection, inside TLS if the cluster has a secret.
+ * All numbers are big-endian, all lengths fixed.
  *
  * <pre>
  * hello      caller → called, 72 bytes
  *   0   4  "KPLR"
- *   4   1  version of everything on this connection, 1
+ *   4   1  version of everything on this connection, 2
  *   5   1  lane: 0 control, 1 bulk
- *   6   1  1 if the caller has a cluster secret, 0 if not
- *   7   1  zero
+ *   6   2  zero
  *   8  16  id of the caller
  *  24  16  id of the node it means to call
  *  40  32  nonce of the caller
  * challenge  called → caller, 56 bytes
  *   0   4  "KPLR"
- *   4   1  version, 1
+ *   4   1  version, 2
  *   5   1  verdict, see {@link Verdict}. Unless it is 0 the connection ends here
  *   6   2  zero
  *   8  16  id of the node called
@@ -30,19 +30,20 @@ import java.util.UUID;
  *   0  32  HMAC of the caller
  * welcome    called → caller, 40 bytes
  *   0   4  "KPLR"
- *   4   1  version, 1
+ *   4   1  version, 2
  *   5   1  verdict. Unless it is 0 the connection ends here
  *   6   2  zero
  *   8  32  HMAC of the node called, zeros if the verdict is not 0
  * </pre>
  *
- * An HMAC is HMAC-SHA256 with the cluster secret as key, over "keplerfs-transfer-1", the role (1 caller, 2 called), the lane,
- * both nonces and both ids, the caller's first. Without a secret it is 32 zeros. The caller proves first, so that a stranger
- * learns nothing about the secret. A hello of any version has these lengths, so that any version can refuse it.
+ * An HMAC is HMAC-SHA256 with the cluster secret as key, over "keplerfs-transfer-2", the role (1 caller, 2 called), the lane,
+ * both nonces, both ids and the SHA-256 of both certificates, always the caller's first. Without a secret it is 32 zeros. The
+ * caller proves first, so that a stranger learns nothing about the secret. A hello of any version has these lengths, so that any
+ * version can refuse it. A node that refuses the first TLS record of a caller answers with a challenge in the clear.
  */
 final class Greeting {
     static final int MAGIC = 0x4b504c52;
-    static final int VERSION = 1;
+    static final int VERSION = 2;
     private static final byte CONTROL_CODE = 0;
     private static final byte BULK_CODE = 1;
     static final int NONCE_BYTES = 32;
@@ -59,12 +60,18 @@ final class Greeting {
     /** The decision of the called node. The caller logs the text. */
     enum Verdict {
         WELCOME(0, "welcome"),
-        OTHER_VERSION(1, "it speaks another version of the transfer protocol than " + VERSION),
+        OTHER_VERSION(
+                1,
+                "it speaks another version of the transfer protocol than " + VERSION
+                        + ": update all nodes to the same release"),
         OTHER_NODE(2, "another node answers there"),
-        SECRET_NEEDED(3, "it has a cluster secret and this node has none: set CLUSTER_SECRET"),
+        TLS_NEEDED(3, "it needs TLS, because it has a cluster secret and this node has none: set CLUSTER_SECRET"),
         SECRET_UNKNOWN(4, "it has no cluster secret and this node has one: set CLUSTER_SECRET there"),
         SECRET_DIFFERS(5, "its cluster secret is another one: set the same CLUSTER_SECRET on every node"),
-        BUSY(6, "it has too many connections");
+        BUSY(6, "it has too many connections"),
+        PROOF_DIFFERS(
+                7,
+                "the proof of the secret does not fit this connection: remove any proxy that ends TLS between the nodes");
 
         private final int code;
         private final String wording;
@@ -88,14 +95,13 @@ final class Greeting {
         }
     }
 
-    record Hello(Lane lane, boolean secret, NodeId caller, NodeId called, byte[] nonce) {
+    record Hello(Lane lane, NodeId caller, NodeId called, byte[] nonce) {
         ByteBuffer encode() {
             ByteBuffer bytes = ByteBuffer.allocate(HELLO_BYTES)
                     .putInt(MAGIC)
                     .put((byte) VERSION)
                     .put(laneCode(lane))
-                    .put((byte) (secret ? 1 : 0))
-                    .put((byte) 0);
+                    .putShort((short) 0);
             putNode(bytes, caller);
             putNode(bytes, called);
             return bytes.put(nonce).flip();
@@ -104,17 +110,12 @@ final class Greeting {
         static Hello decode(ByteBuffer bytes) {
             start(bytes);
             int lane = bytes.get();
-            int secret = bytes.get();
-            int zero = bytes.get();
-            if (lane < CONTROL_CODE || lane > BULK_CODE || secret < 0 || secret > 1 || zero != 0) {
-                throw new MalformedMessageException("hello says lane " + lane + ", secret " + secret + ", " + zero);
+            int zero = bytes.getShort();
+            if (lane < CONTROL_CODE || lane > BULK_CODE || zero != 0) {
+                throw new MalformedMessageException("hello says lane " + lane + ", " + zero);
             }
             return new Hello(
-                    lane == BULK_CODE ? Lane.BULK : Lane.CONTROL,
-                    secret == 1,
-                    node(bytes),
-                    node(bytes),
-                    array(bytes, NONCE_BYTES));
+                    lane == BULK_CODE ? Lane.BULK : Lane.CONTROL, node(bytes), node(bytes), array(bytes, NONCE_BYTES));
         }
     }
 

@@ -99,6 +99,7 @@ final class Link {
             if (state == State.DOWN && !context.passed(context.timings().failFast(), lastAttemptNanos)) {
                 return CompletableFuture.failedFuture(calls.notDelivered("is out of reach: " + lastFailure, null));
             }
+            checkSecret();
             TransportException noThread = ensureThread();
             call = noThread == null ? calls.offer(request, now, timeoutNanos) : null;
             if (call == null) {
@@ -330,6 +331,7 @@ final class Link {
     boolean tick() {
         Connection current;
         synchronized (this) {
+            checkSecret();
             current = connection;
             boolean unused = calls.isEmpty() && context.passed(context.timings().idle(), lastCalledNanos);
             if (current != null && unused && current.end(UNUSED)) {
@@ -342,6 +344,20 @@ final class Link {
         }
         endLateCalls(current);
         return false;
+    }
+
+    /**
+     * Ends a connection whose secret was removed. One whose secret is only no longer the primary ends between two calls, so that
+     * the removal later breaks none.
+     */
+    synchronized void checkSecret() {
+        if (connection != null && connection.hasFormerSecret()) {
+            if (calls.isEmpty()) {
+                endConnection(UNUSED);
+            } else if (connection.hasRemovedSecret()) {
+                endConnection(Connection.SECRET_REMOVED);
+            }
+        }
     }
 
     private void endLateCalls(@Nullable Connection current) {

@@ -1,21 +1,26 @@
 package io.keplerfs.tcp;
 
+import com.google.common.base.Suppliers;
+import io.keplerfs.lobby.Lobby;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
+import io.keplerfs.tls.ThrowawayIdentity;
+import io.keplerfs.tls.TlsIdentity;
 import java.io.IOException;
-import java.nio.channels.ServerSocketChannel;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +45,7 @@ public final class TcpTransport implements Transport {
 
     private final LongSupplier nanoClock;
     private final SecureRandom random;
+    private final Supplier<TlsIdentity> identity;
     private final TransportTimings timings;
     private final long bodyBudgetBytes;
     private final Map<LinkKey, Link> links = new ConcurrentHashMap<>();
@@ -59,18 +65,26 @@ public final class TcpTransport implements Transport {
     /**
      * @param nanoClock monotonic clock in nanoseconds
      * @param random source of the nonces of greetings
+     * @param certificates the node's own certificate and authorities, or empty for a throwaway certificate
      */
-    public TcpTransport(LongSupplier nanoClock, SecureRandom random) {
+    public TcpTransport(LongSupplier nanoClock, SecureRandom random, Optional<Supplier<TlsIdentity>> certificates) {
         this(
                 nanoClock,
                 random,
+                certificates,
                 TransportTimings.STANDARD,
                 BodyPool.budgetFor(Runtime.getRuntime().maxMemory()));
     }
 
-    TcpTransport(LongSupplier nanoClock, SecureRandom random, TransportTimings timings, long bodyBudgetBytes) {
+    TcpTransport(
+            LongSupplier nanoClock,
+            SecureRandom random,
+            Optional<Supplier<TlsIdentity>> certificates,
+            TransportTimings timings,
+            long bodyBudgetBytes) {
         this.nanoClock = nanoClock;
         this.random = random;
+        this.identity = certificates.orElseGet(() -> Suppliers.memoize(() -> ThrowawayIdentity.create(random)));
         this.timings = timings;
         this.bodyBudgetBytes = bodyBudgetBytes;
     }
@@ -82,13 +96,16 @@ public final class TcpTransport implements Transport {
             throw new IllegalStateException(
                     "a transport is started once, this one was " + (closed ? "closed" : "started"));
         }
-        ServerSocketChannel server = ConnectionAcceptor.bind(local.bindHost(), local.port());
+        if (!local.keys().isEmpty()) {
+            var unused = identity.get(); // takes a moment, which the first greeting does not have
+        }
+        Lobby lobby = ConnectionAcceptor.bind(local.bindHost(), local.port());
         keys = local.keys();
-        TransportContext context =
-                new TransportContext(local.id(), () -> keys, new Threads(local.threads()), nanoClock, random, timings);
+        TransportContext context = new TransportContext(
+                local.id(), () -> keys, identity, new Threads(local.threads()), nanoClock, random, timings);
         BodyPool bodies = new BodyPool(context, bodyBudgetBytes);
         Ticker ticker = new Ticker(this::tick);
-        ConnectionAcceptor acceptor = new ConnectionAcceptor(context, handler, bodies, ticker::wake, server);
+        ConnectionAcceptor acceptor = new ConnectionAcceptor(context, handler, bodies, ticker::wake, lobby);
         UnprovenConnections dialing = new UnprovenConnections(context, Integer.MAX_VALUE);
         running = new Running(context, acceptor, bodies, dialing, new Dialer(context, dialing), ticker);
         boolean complete = false;
@@ -101,7 +118,7 @@ public final class TcpTransport implements Transport {
                 close();
             }
         }
-        return server.socket().getLocalPort();
+        return lobby.port();
     }
 
     @Override
@@ -152,10 +169,13 @@ public final class TcpTransport implements Transport {
 
     @Override
     public synchronized void use(Keyring newKeys) {
-        if (running == null) {
+        Running now = running;
+        if (now == null) {
             throw new IllegalStateException("start the transport before it uses keys " + newKeys);
         }
         keys = newKeys;
+        now.acceptor.checkSecrets();
+        links.values().forEach(Link::checkSecret);
     }
 
     /** Applies all time limits. Returns whether one may expire soon. */

@@ -7,9 +7,10 @@
  *
  * <pre>
  * caller:    TcpTransport → Link (per peer and lane: state, PendingCalls) → Dialer → Handshake → Connection
- * called:    ConnectionAcceptor → Handshake → Connection → IncomingConnection (reads requests, sends answers)
+ * called:    Lobby → ConnectionAcceptor → Handshake → Connection → IncomingConnection (reads requests, sends answers)
  *            → IncomingRequest (the responder)
  * both:      FrameHeader, FrameReader, FrameWriter (bytes), Ticker (every time limit), Threads (every thread)
+ * secret:    Tickets (who is worth a handshake), TlsChannel (below greeting and frames)
  * </pre>
  */
 @NullMarked

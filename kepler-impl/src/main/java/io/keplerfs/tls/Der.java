@@ -7,7 +7,11 @@ import java.util.Arrays;
 /** Writes and reads the few ASN.1 values that the JDK has no public API for. Each is tag, length, content (X.690). */
 final class Der {
     static final int INTEGER = 0x02;
+    static final int BIT_STRING = 0x03;
     static final int OCTET_STRING = 0x04;
+    static final int OBJECT_ID = 0x06;
+    static final int UTC_TIME = 0x17;
+    static final int GENERALIZED_TIME = 0x18;
     static final int SEQUENCE = 0x30;
 
     /** In the first byte of a length: the other bits count the bytes of the length. */

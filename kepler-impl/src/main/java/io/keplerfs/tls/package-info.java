@@ -3,6 +3,7 @@
  *
  * <pre>
  * CertificateFiles (follows changes) → TlsIdentity (what one end shows and accepts) → Authorities
+ * ThrowawayIdentity (for nodes without files)
  * Pem, Der (formats)
  * </pre>
  */

@@ -25,6 +25,7 @@ class BodyPoolTest {
     private final TransportContext context = new TransportContext(
             new NodeId(new UUID(1, 1)),
             () -> Keyring.NONE,
+            () -> RawPeer.IDENTITY,
             new Threads(Thread::new),
             clock::get,
             new SecureRandom(),

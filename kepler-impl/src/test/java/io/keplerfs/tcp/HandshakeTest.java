@@ -65,7 +65,7 @@ class HandshakeTest {
         CompletableFuture<Handshake.Caller> verified = CompletableFuture.supplyAsync(() -> {
             try {
                 Handshake.Caller found = calledSide.receive(called);
-                side(CALLED, "").welcome(called, found);
+                side(CALLED, "").welcome(found);
                 return found;
             } catch (IOException failure) {
                 throw new CompletionException(failure);
@@ -73,7 +73,7 @@ class HandshakeTest {
         });
         Throwable callerFailure = null;
         try {
-            callerSide.call(recorded(caller), new Peer(meant, "there", 1), Lane.BULK);
+            callerSide.call(recorded(caller), () -> {}, new Peer(meant, "there", 1), Lane.BULK);
         } catch (IOException | MalformedMessageException failure) {
             callerFailure = failure;
         }
@@ -91,13 +91,17 @@ class HandshakeTest {
             @Nullable Throwable callerFailure,
             @Nullable Throwable calledFailure) {}
 
+    private static CalledSide called(Handshake side) {
+        return channel -> RawPeer.receive(side, channel);
+    }
+
     private Handshake side(NodeId id, String secret) {
-        return new Handshake(id, () -> Keyring.of(secret), random);
+        return new Handshake(id, () -> Keyring.of(secret), () -> RawPeer.IDENTITY, random);
     }
 
     @Test
     void twoNodesWithTheSameSecretKnowEachOther() {
-        Outcome outcome = greet(side(CALLER, SECRET), CALLED, side(CALLED, SECRET)::receive);
+        Outcome outcome = greet(side(CALLER, SECRET), CALLED, called(side(CALLED, SECRET)));
 
         assertThat(outcome.callerFailure()).isNull();
         assertThat(outcome.verified().id()).isEqualTo(CALLER);
@@ -106,7 +110,7 @@ class HandshakeTest {
 
     @Test
     void twoNodesWithoutASecretKnowEachOther() {
-        Outcome outcome = greet(side(CALLER, ""), CALLED, side(CALLED, "")::receive);
+        Outcome outcome = greet(side(CALLER, ""), CALLED, called(side(CALLED, "")));
 
         assertThat(outcome.callerFailure()).isNull();
         assertThat(outcome.verified().id()).isEqualTo(CALLER);
@@ -114,23 +118,24 @@ class HandshakeTest {
 
     @Test
     void anotherSecretIsRefusedAndBothSidesSayWhy() {
-        Outcome outcome = greet(side(CALLER, "another secret"), CALLED, side(CALLED, SECRET)::receive);
+        Outcome outcome = greet(side(CALLER, "another secret"), CALLED, called(side(CALLED, SECRET)));
 
         assertThat(outcome.callerFailure())
                 .isInstanceOf(GreetingRefusedException.class)
                 .hasMessageContaining("CLUSTER_SECRET");
         assertThat(outcome.calledFailure())
                 .isInstanceOf(GreetingRefusedException.class)
-                .hasMessageContaining("CLUSTER_SECRET")
-                .hasMessageContaining(CALLER.toString());
+                .hasMessageContaining("CLUSTER_SECRET");
     }
 
     @Test
     void eachSideNeedsOnlyToKnowThePrimaryOfTheOther() {
-        Handshake changed = new Handshake(CALLER, () -> new Keyring(List.of("the next secret", SECRET)), random);
-        Handshake notYet = new Handshake(CALLED, () -> new Keyring(List.of(SECRET, "the next secret")), random);
+        Handshake changed = new Handshake(
+                CALLER, () -> new Keyring(List.of("the next secret", SECRET)), () -> RawPeer.IDENTITY, random);
+        Handshake notYet = new Handshake(
+                CALLED, () -> new Keyring(List.of(SECRET, "the next secret")), () -> RawPeer.IDENTITY, random);
 
-        Outcome outcome = greet(changed, CALLED, notYet::receive);
+        Outcome outcome = greet(changed, CALLED, called(notYet));
 
         assertThat(outcome.callerFailure()).isNull();
         assertThat(outcome.calledFailure()).isNull();
@@ -139,7 +144,7 @@ class HandshakeTest {
 
     @Test
     void aSecretOnOneSideOnlyIsRefusedAndBothSidesNameIt() {
-        Outcome outcome = greet(side(CALLER, ""), CALLED, side(CALLED, SECRET)::receive);
+        Outcome outcome = greet(side(CALLER, ""), CALLED, called(side(CALLED, SECRET)));
 
         assertThat(outcome.callerFailure()).hasMessageContaining("it has a cluster secret and this node has none");
         assertThat(outcome.calledFailure()).hasMessageContaining("it has no cluster secret and this node has one");
@@ -147,7 +152,7 @@ class HandshakeTest {
 
     @Test
     void aSecretOnTheOtherSideOnlyIsRefusedToo() {
-        Outcome outcome = greet(side(CALLER, SECRET), CALLED, side(CALLED, "")::receive);
+        Outcome outcome = greet(side(CALLER, SECRET), CALLED, called(side(CALLED, "")));
 
         assertThat(outcome.callerFailure()).hasMessageContaining("it has no cluster secret and this node has one");
         assertThat(outcome.calledFailure()).hasMessageContaining("it has a cluster secret and this node has none");
@@ -157,7 +162,7 @@ class HandshakeTest {
     void anotherNodeThanTheOneMeantIsRefusedByItsName() {
         NodeId meant = new NodeId(new UUID(3, 3));
 
-        Outcome outcome = greet(side(CALLER, SECRET), meant, side(CALLED, SECRET)::receive);
+        Outcome outcome = greet(side(CALLER, SECRET), meant, called(side(CALLED, SECRET)));
 
         assertThat(outcome.callerFailure())
                 .isInstanceOf(OtherNodeException.class)
@@ -167,7 +172,9 @@ class HandshakeTest {
 
     @Test
     void aCalledNodeThatOnlyClaimsToKnowTheSecretIsRefused() {
-        CalledSide pretender = channel -> {
+        CalledSide pretender = socket -> {
+            TlsChannel channel = TlsChannel.ofCalled(socket, RawPeer.IDENTITY);
+            channel.handshake(RawPeer.opening(socket));
             channel.read(ByteBuffer.allocate(Greeting.HELLO_BYTES));
             channel.write(new Greeting.Challenge(
                             Greeting.VERSION, Greeting.Verdict.WELCOME, CALLED, new byte[Greeting.NONCE_BYTES])
@@ -175,7 +182,7 @@ class HandshakeTest {
             ByteBuffer proof = ByteBuffer.allocate(Greeting.HMAC_BYTES);
             channel.read(proof);
             // The best that a stranger can do is to return the caller's own proof.
-            return new Handshake.Caller(CALLER, Lane.BULK, proof.array());
+            return new Handshake.Caller(CALLER, Lane.BULK, new Handshake.Greeted(channel, ""), proof.array());
         };
 
         Outcome outcome = greet(side(CALLER, SECRET), CALLED, pretender);
@@ -187,27 +194,26 @@ class HandshakeTest {
 
     @Test
     void aRecordedGreetingIsRefused() throws Exception {
-        assertThat(greet(side(CALLER, SECRET), CALLED, side(CALLED, SECRET)::receive)
+        assertThat(greet(side(CALLER, SECRET), CALLED, called(side(CALLED, SECRET)))
                         .callerFailure())
                 .isNull();
 
-        assertThat(saidByCaller.size()).isEqualTo(Greeting.HELLO_BYTES + Greeting.HMAC_BYTES);
         ByteChannel replay = scripted(saidByCaller.toByteArray());
-        assertThatThrownBy(() -> side(CALLED, SECRET).receive(replay))
+        assertThatThrownBy(() -> called(side(CALLED, SECRET)).receive(replay))
                 .isInstanceOf(GreetingRefusedException.class)
-                .hasMessageContaining("secret");
+                .hasMessageContaining("TLS failed");
     }
 
     @Test
     void aCallerOfAnotherVersionIsToldTheVersionOfThisNode() throws Exception {
-        byte[] hello = new Greeting.Hello(Lane.CONTROL, false, CALLER, CALLED, new byte[Greeting.NONCE_BYTES])
+        byte[] hello = new Greeting.Hello(Lane.CONTROL, CALLER, CALLED, new byte[Greeting.NONCE_BYTES])
                 .encode()
                 .array();
         hello[4] = 9;
         hello[5] = 77;
         called.write(ByteBuffer.wrap(hello));
 
-        assertThatThrownBy(() -> side(CALLED, "").receive(caller)).hasMessageContaining("version 9");
+        assertThatThrownBy(() -> called(side(CALLED, "")).receive(caller)).hasMessageContaining("version 9");
 
         ByteBuffer challenge = ByteBuffer.allocate(Greeting.CHALLENGE_BYTES);
         called.read(challenge);
@@ -215,10 +221,35 @@ class HandshakeTest {
     }
 
     @Test
+    void theGreetingOfAnEarlierReleaseIsToldThatTlsIsNeeded() throws Exception {
+        caller.write(ByteBuffer.allocate(Greeting.HELLO_BYTES)
+                .putInt(0, Greeting.MAGIC)
+                .put(4, (byte) 1)
+                .put(6, (byte) 1));
+
+        assertThatThrownBy(() -> called(side(CALLED, SECRET)).receive(called)).hasMessageContaining("update all nodes");
+
+        ByteBuffer challenge = ByteBuffer.allocate(Greeting.CHALLENGE_BYTES);
+        caller.read(challenge);
+        assertThat(Greeting.Challenge.decode(challenge.flip()).verdict()).isEqualTo(Greeting.Verdict.TLS_NEEDED);
+    }
+
+    @Test
+    void aCallerWithASecretNeverGoesOnWithoutTls() {
+        ByteBuffer offer = new Greeting.Challenge(
+                        Greeting.VERSION, Greeting.Verdict.WELCOME, CALLED, new byte[Greeting.NONCE_BYTES])
+                .encode();
+
+        assertThatThrownBy(() -> side(CALLER, SECRET)
+                        .call(scripted(offer.array()), () -> {}, new Peer(CALLED, "there", 1), Lane.BULK))
+                .hasMessageContaining("without TLS");
+    }
+
+    @Test
     void strangersAreRecognisedByTheirFirstBytes() {
         byte[] http = "GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-        assertThatThrownBy(() -> side(CALLED, "").receive(scripted(http)))
+        assertThatThrownBy(() -> called(side(CALLED, "")).receive(scripted(http)))
                 .isInstanceOf(MalformedMessageException.class)
                 .hasMessageContaining("an HTTP GET");
     }
@@ -227,14 +258,14 @@ class HandshakeTest {
     void randomGreetingsAreRefused() {
         long seed = Long.getLong("seed", 20260730L);
         Random mutations = new Random(seed);
-        byte[] hello = new Greeting.Hello(Lane.CONTROL, true, CALLER, CALLED, new byte[Greeting.NONCE_BYTES])
+        byte[] hello = new Greeting.Hello(Lane.CONTROL, CALLER, CALLED, new byte[Greeting.NONCE_BYTES])
                 .encode()
                 .array();
         for (int round = 0; round < 20_000; round++) {
             byte[] bytes = new byte[mutations.nextInt(Greeting.HELLO_BYTES + Greeting.HMAC_BYTES + 1)];
             mutations.nextBytes(bytes);
             System.arraycopy(hello, 0, bytes, 0, Math.min(bytes.length, mutations.nextInt(hello.length + 1)));
-            assertThatThrownBy(() -> side(CALLED, SECRET).receive(scripted(bytes)))
+            assertThatThrownBy(() -> called(side(CALLED, SECRET)).receive(scripted(bytes)))
                     .as("seed %s, round %s", seed, round)
                     .isInstanceOfAny(
                             GreetingRefusedException.class, MalformedMessageException.class, EOFException.class);

@@ -3,11 +3,15 @@ package io.keplerfs.tcp;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Peer;
+import io.keplerfs.tls.ThrowawayIdentity;
+import io.keplerfs.tls.TlsIdentity;
 import io.keplerfs.values.NodeId;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.security.SecureRandom;
@@ -17,8 +21,10 @@ import java.util.UUID;
 
 /** Greets like a real peer and then leaves every byte to the test. */
 final class RawPeer implements AutoCloseable {
+    static final TlsIdentity IDENTITY = ThrowawayIdentity.create(new SecureRandom());
+
     private final NodeId id = new NodeId(UUID.randomUUID());
-    private final Handshake handshake = new Handshake(id, () -> Keyring.NONE, new SecureRandom());
+    private final Handshake handshake = new Handshake(id, () -> Keyring.NONE, () -> IDENTITY, new SecureRandom());
     private final ServerSocketChannel server;
     private final List<SocketChannel> open = new ArrayList<>();
 
@@ -45,7 +51,7 @@ final class RawPeer implements AutoCloseable {
     /** Accepts a connection and greets it. */
     SocketChannel welcome() throws IOException {
         SocketChannel channel = accept();
-        handshake.welcome(channel, handshake.receive(channel));
+        handshake.welcome(receive(handshake, channel));
         return channel;
     }
 
@@ -59,8 +65,25 @@ final class RawPeer implements AutoCloseable {
     /** Connects to a node and greets it. */
     SocketChannel visit(Peer to, Lane lane) throws IOException {
         SocketChannel channel = knock(to);
-        handshake.call(channel, to, lane);
+        handshake.call(channel, () -> {}, to, lane);
         return channel;
+    }
+
+    /** Does the steps of a called node, up to the caller's proof. */
+    static Handshake.Caller receive(Handshake handshake, ByteChannel channel) throws IOException {
+        ByteBuffer opening = opening(channel);
+        handshake.screen(channel, opening);
+        return handshake.receive(channel, opening);
+    }
+
+    static ByteBuffer opening(ByteChannel channel) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(8 << 10);
+        while (bytes.limit(Handshake.openingBytes(bytes.duplicate().flip())).hasRemaining()) {
+            if (channel.read(bytes) < 0) {
+                throw new EOFException();
+            }
+        }
+        return bytes.flip();
     }
 
     /** Returns whether the other side ends the connection without sending a byte. */

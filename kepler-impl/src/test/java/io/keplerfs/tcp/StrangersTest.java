@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.lobby.Lobby;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
@@ -20,6 +21,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -93,16 +95,45 @@ class StrangersTest {
     void silentStrangersAreFewAndKeepNoPeerOut() throws Exception {
         TcpNodes.Node patient = nodes.start(TcpNodes::echo, timings -> timings.greeting = Duration.ofHours(1));
         List<SocketChannel> silent = new ArrayList<>();
-        for (int i = 0; i < 2 * ConnectionAcceptor.MAX_UNPROVEN; i++) {
+        for (int i = 0; i < Lobby.CAPACITY + 10; i++) {
             silent.add(raw.knock(patient.peer()));
         }
 
-        for (int i = 0; i < ConnectionAcceptor.MAX_UNPROVEN; i++) {
+        for (int i = 0; i < 10; i++) {
             assertThat(RawPeer.endsSilently(silent.get(i))).isTrue();
         }
-        assertThat(patient.transport().unprovenConnections()).isEqualTo(ConnectionAcceptor.MAX_UNPROVEN);
+        assertThat(patient.transport().unprovenConnections()).isZero();
         assertThat(words(friend.call(patient.peer(), Lane.CONTROL, message("me first"))))
                 .isEqualTo("me first");
+    }
+
+    @Test
+    void callersThatStopAfterTheirHelloHoldFewThreads() throws Exception {
+        TcpNodes.Node patient = nodes.start(TcpNodes::echo, timings -> timings.greeting = Duration.ofHours(1));
+        for (int i = 0; i < 2 * ConnectionAcceptor.MAX_UNPROVEN; i++) {
+            SocketChannel caller = raw.knock(patient.peer());
+            caller.write(new Greeting.Hello(Lane.BULK, raw.id(), patient.peer().id(), new byte[Greeting.NONCE_BYTES])
+                    .encode());
+            RawPeer.readFully(caller, Greeting.CHALLENGE_BYTES);
+        }
+
+        assertThat(patient.transport().unprovenConnections()).isEqualTo(ConnectionAcceptor.MAX_UNPROVEN);
+        assertThat(words(friend.call(patient.peer(), Lane.CONTROL, message("me"))))
+                .isEqualTo("me");
+    }
+
+    @Test
+    void forgedAndRepeatedTicketsGetNoHandshake() throws Exception {
+        TcpNodes.Node guarded = nodes.startWithSecret(TcpNodes::echo, Optional.empty());
+        String good = Tickets.issue(TcpNodes.SECRET, new SecureRandom());
+
+        for (String ticket : List.of(good, good, Tickets.issue("a guess", new SecureRandom()))) {
+            SocketChannel caller = raw.knock(guarded.peer());
+            TlsChannel.ofCaller(caller, RawPeer.IDENTITY, guarded.peer(), ticket)
+                    .flush();
+            RawPeer.readFully(caller, 1);
+            assertThat(guarded.transport().unprovenConnections()).isOne();
+        }
     }
 
     @ParameterizedTest
@@ -184,7 +215,7 @@ class StrangersTest {
 
     @Test
     void aPortThatIsTakenSaysWhichSettingChangesIt() throws Exception {
-        TcpTransport second = new TcpTransport(System::nanoTime, new SecureRandom());
+        TcpTransport second = new TcpTransport(System::nanoTime, new SecureRandom(), Optional.empty());
         Transport.Local taken = new Transport.Local(
                 new NodeId(new UUID(9, 9)), "127.0.0.1", node.peer().transferPort(), "", Thread::new);
 

@@ -9,6 +9,7 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
+import io.keplerfs.tls.TlsIdentity;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -25,10 +27,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Starts real transports on loopback. */
 final class TcpNodes implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final String SECRET = "qz7-vk2m-Hd94-xw3p-Lr8c";
     static final int BUDGET_BYTES = 16 << 20;
 
     /**
@@ -63,12 +67,27 @@ final class TcpNodes implements AutoCloseable {
     }
 
     Node start(Transport.Handler handler, Consumer<Timings> change) throws IOException {
+        return start(handler, change, "", Optional.empty());
+    }
+
+    /** Starts a node that speaks TLS. */
+    Node startWithSecret(Transport.Handler handler, Optional<Supplier<TlsIdentity>> certificates) throws IOException {
+        return start(handler, timings -> timings.greeting = TIMEOUT, SECRET, certificates);
+    }
+
+    private Node start(
+            Transport.Handler handler,
+            Consumer<Timings> change,
+            String secret,
+            Optional<Supplier<TlsIdentity>> certificates)
+            throws IOException {
         Timings timings = new Timings();
         change.accept(timings);
-        TcpTransport transport = new TcpTransport(System::nanoTime, new SecureRandom(), timings.build(), BUDGET_BYTES);
+        TcpTransport transport =
+                new TcpTransport(System::nanoTime, new SecureRandom(), certificates, timings.build(), BUDGET_BYTES);
         transports.add(transport);
         NodeId id = new NodeId(UUID.randomUUID());
-        int port = transport.start(new Transport.Local(id, "127.0.0.1", 0, "", this::newThread), handler);
+        int port = transport.start(new Transport.Local(id, "127.0.0.1", 0, secret, this::newThread), handler);
         return new Node(transport, new Peer(id, "127.0.0.1", port));
     }
 

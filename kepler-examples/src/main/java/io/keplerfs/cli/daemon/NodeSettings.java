@@ -121,6 +121,8 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         private NodeSettings finish() {
             checkCombinations();
             allOrNone("HTTP_TLS_CERT", "HTTP_TLS_KEY").ifPresent(files -> options.httpTls(files.get(0), files.get(1)));
+            allOrNone("NODE_TLS_CERT", "NODE_TLS_KEY", "NODE_TLS_CA")
+                    .ifPresent(files -> options.nodeTls(files.get(0), files.get(1), files.get(2)));
             if (problems.isEmpty()) {
                 try {
                     Duration stopDelay = Duration.ofSeconds(Long.parseLong(valueOf(NodeVariable.STOP_DELAY_S)));

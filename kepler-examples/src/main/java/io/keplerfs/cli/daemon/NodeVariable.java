@@ -148,6 +148,11 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                         "HTTP_TLS_CERT",
                         "PEM file with the certificate chain of the gateway, which then speaks only TLS. Read again when it changes"),
                 file("HTTP_TLS_KEY", "PEM file with the private key of that certificate"),
+                file(
+                        "NODE_TLS_CERT",
+                        "PEM file with a certificate chain for `ADVERTISE_HOST`, shown to other nodes. Nodes with a secret speak TLS without it too"),
+                file("NODE_TLS_KEY", "PEM file with the private key of that certificate"),
+                file("NODE_TLS_CA", "PEM file with the authorities from which other nodes need a certificate"),
                 new NodeVariable(
                         "HTTP_AUTH",
                         "keys with a secret, else open",

@@ -80,6 +80,9 @@ class NodeSettingsTest {
         environment.put("ADVERTISE_HOST", "b.example");
         environment.put("S3_PORT", "0");
         environment.put("ZONE", "rack-7");
+        environment.put("NODE_TLS_CERT", "node.crt");
+        environment.put("NODE_TLS_KEY", "node.key");
+        environment.put("NODE_TLS_CA", "ca.crt");
         environment.put("HTTP_TLS_CERT", "http.crt");
         environment.put("HTTP_TLS_KEY", "http.key");
         environment.put("WEIGHT", "4");
@@ -112,6 +115,8 @@ class NodeSettingsTest {
 
         assertThat(options.label()).isEqualTo("node-b");
         assertThat(options.httpPort()).isEqualTo(3001);
+        assertThat(options.nodeTls())
+                .contains(new TlsFiles(Path.of("node.crt"), Path.of("node.key"), Optional.of(Path.of("ca.crt"))));
         assertThat(options.httpTls())
                 .contains(new TlsFiles(Path.of("http.crt"), Path.of("http.key"), Optional.empty()));
         assertThat(options.gossipPort()).isEqualTo(4001);

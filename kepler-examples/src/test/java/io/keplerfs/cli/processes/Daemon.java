@@ -156,8 +156,12 @@ final class Daemon implements AutoCloseable {
         signal("-CONT");
     }
 
+    long pid() {
+        return process.orElseThrow().pid();
+    }
+
     private void signal(String signal) throws IOException, InterruptedException {
-        String pid = Long.toString(process.orElseThrow().pid());
+        String pid = Long.toString(pid());
         assertThat(new ProcessBuilder("kill", signal, pid).start().waitFor()).isZero();
     }
 
