@@ -558,7 +558,7 @@ public final class KeplerOptions {
         }
 
         /**
-         * Sets the secret that authenticates nodes to each other and encrypts gossip, 12 characters or more. Use the
+         * Sets the secret that authenticates nodes to each other and encrypts their traffic, 12 characters or more. Use the
          * same on every node. Default none.
          */
         public Builder clusterSecret(String value) {
