@@ -29,6 +29,7 @@ import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.daemon.NodeCommand;
+import io.keplerfs.cli.daemon.OutOfMemoryExit;
 import io.keplerfs.cli.demo.DemoCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -72,6 +73,9 @@ public final class Kepler implements Runnable {
 
     public static void main(String[] arguments) {
         chooseLogLevel(arguments);
+        if (arguments.length > 0 && arguments[0].equals("node")) {
+            OutOfMemoryExit.install();
+        }
         System.exit(commands(CommandEnvironment.system()).execute(arguments));
     }
 

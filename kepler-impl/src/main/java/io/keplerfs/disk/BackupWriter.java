@@ -3,6 +3,7 @@ package io.keplerfs.disk;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -65,6 +66,7 @@ final class BackupWriter {
             ended();
             future.complete(backup);
         } catch (Throwable failed) {
+            OutOfMemory.reportIfCauseOf(failed);
             ended();
             future.completeExceptionally(failed);
         }

@@ -2,6 +2,7 @@ package io.keplerfs.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -282,6 +283,7 @@ public final class DiskStore implements Store {
                 try {
                     future.complete(work.call());
                 } catch (Throwable thrown) {
+                    OutOfMemory.reportIfCauseOf(thrown);
                     future.completeExceptionally(thrown);
                 }
             });

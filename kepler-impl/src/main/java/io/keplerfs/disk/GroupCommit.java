@@ -2,6 +2,7 @@ package io.keplerfs.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -133,6 +134,7 @@ final class GroupCommit {
                 group.clear();
             }
         } catch (Throwable bug) {
+            OutOfMemory.reportIfCauseOf(bug);
             failAll(group, bug);
             throw bug;
         }
@@ -313,6 +315,7 @@ final class GroupCommit {
             try {
                 result = function.apply(transaction);
             } catch (Throwable byTheFunction) {
+                OutOfMemory.reportIfCauseOf(byTheFunction);
                 thrown = byTheFunction;
             }
         }

@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.fatal.OutOfMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -82,6 +83,7 @@ final class BodyWriter {
             } while (!readers.isAwaited());
             readers.goOn(this::run);
         } catch (Throwable failure) {
+            OutOfMemory.reportIfCauseOf(failure);
             fail(failure);
         }
     }
@@ -107,7 +109,9 @@ final class BodyWriter {
             begin(piece);
         }
         sent += piece.readableBytes();
-        ctx.writeAndFlush(new DefaultHttpContent(piece)).addListener(done -> taken());
+        ctx.writeAndFlush(new DefaultHttpContent(piece))
+                .addListener(connection::closeIfFailed)
+                .addListener(done -> taken());
     }
 
     private ByteBuf readPiece() throws IOException {

@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.fatal.OutOfMemory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -109,6 +110,7 @@ final class Exchange {
 
     /** Sends the failure as a problem. An unexpected failure is logged. */
     void fail(Throwable failure) {
+        OutOfMemory.reportIfCauseOf(failure);
         if (answered.get() || !ctx.channel().isActive()) {
             log.debug("{} failed after it was answered or its client had left", this, failure);
             return;

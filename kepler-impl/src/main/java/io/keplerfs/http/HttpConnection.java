@@ -1,5 +1,6 @@
 package io.keplerfs.http;
 
+import io.keplerfs.fatal.OutOfMemory;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -21,6 +22,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -400,7 +402,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             unsentBytes = bytes.length;
             charge();
         }
-        written.addListener(done -> sent(answered, status, done.isSuccess()));
+        written.addListener(this::closeIfFailed).addListener(done -> sent(answered, status, done.isSuccess()));
+    }
+
+    /** A write can fail on a sound socket, for lack of memory. The client must not get the bytes behind the gap. */
+    void closeIfFailed(Future<?> write) {
+        if (!write.isSuccess()) {
+            OutOfMemory.reportIfCauseOf(write.cause());
+            ctx.close();
+        }
     }
 
     /** Adds the headers that every response has, and returns status and headers. Thread-safe. */
@@ -526,6 +536,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        OutOfMemory.reportIfCauseOf(cause);
         if (cause instanceof IOException) {
             log.debug("{} failed", context.channel(), cause);
         } else {

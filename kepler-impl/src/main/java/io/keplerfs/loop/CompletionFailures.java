@@ -1,5 +1,6 @@
 package io.keplerfs.loop;
 
+import io.keplerfs.fatal.OutOfMemory;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 public final class CompletionFailures {
     private CompletionFailures() {}
 
-    /** Returns the original exception, or null for null. */
+    /** Returns the original exception, or null for null. Nearly every failed future passes here, so it also reports a lack of memory. */
     public static @Nullable Throwable unwrap(@Nullable Throwable failure) {
+        OutOfMemory.reportIfCauseOf(failure);
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)
                 && cause.getCause() != null) {

@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.loop.ClusterTime;
 import io.keplerfs.loop.Loop;
 import java.time.Duration;
@@ -52,6 +53,7 @@ final class ThreadLoop implements Loop, AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error bug) {
+            OutOfMemory.reportIfCauseOf(bug);
             log.error("a task on the loop of the node failed, please report this", bug);
         }
     }

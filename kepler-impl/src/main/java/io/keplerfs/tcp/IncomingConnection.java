@@ -1,6 +1,7 @@
 package io.keplerfs.tcp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
@@ -187,6 +188,7 @@ final class IncomingConnection {
         try {
             handler.handle(from, message, request);
         } catch (RuntimeException | Error thrown) {
+            OutOfMemory.reportIfCauseOf(thrown);
             logError("the handler of a request from node " + from + " threw " + thrown, thrown);
             request.fail("handler threw " + thrown);
         }

@@ -50,6 +50,7 @@ class LayersTest {
         layers.put("spi", List.of());
         layers.put("admin", List.of());
         layers.put("lock", List.of());
+        layers.put("fatal", List.of());
         layers.put("loop", List.of());
         layers.put("wire", List.of());
         layers.put("listen", List.of());
@@ -93,6 +94,7 @@ class LayersTest {
     private static ArchRule mayUseOnly(String layer, List<String> allowed) {
         String[] forbidden = Stream.concat(LAYERS.keySet().stream(), Stream.of("node"))
                 .filter(name -> !name.equals(layer)
+                        && !name.equals("fatal")
                         && !allowed.contains(name)
                         && !apiOf(layer).contains(name))
                 .map(name -> "io.keplerfs." + name + "..")
