@@ -3,7 +3,6 @@ package io.keplerfs.http;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.wire.PushedStream;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -21,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * stored as a file.
  */
 final class BodyPipe extends PushedStream implements BodyReceiver {
-    /** Least size that a waiting buffer counts for. The overhead of many one-byte buffers would fill the heap otherwise. */
-    private static final int LEAST_COST = 1 << 10;
+    /** Smaller pieces share a buffer. Each buffer costs memory of its own, and perhaps a write to a file. */
+    private static final int LEAST_BUFFER_BYTES = 1 << 10;
 
     private final IntSupplier capacity;
     private final Runnable roomAgain;
@@ -62,17 +61,29 @@ final class BodyPipe extends PushedStream implements BodyReceiver {
     /** Copies the bytes, because a slice of one byte would keep the whole buffer of its network read. */
     @Override
     public void accept(ByteBuf bytes) {
-        ByteBuffer copy = ByteBuffer.wrap(ByteBufUtil.getBytes(bytes));
         synchronized (this) {
-            if (failure == null && copy.hasRemaining()) {
-                received += copy.remaining();
-                waiting.add(copy);
-                waitingCost += cost(copy);
-                mostWaitingCost = Math.max(mostWaitingCost, waitingCost);
-                paused |= waitingCost >= capacity.getAsInt();
+            int count = bytes.readableBytes();
+            if (failure == null && count > 0) {
+                ByteBuffer last = bufferWithRoom(count);
+                bytes.readBytes(last.array(), last.arrayOffset() + last.limit(), count);
+                last.limit(last.limit() + count);
+                received += count;
             }
         }
         wakeReader();
+    }
+
+    @GuardedBy("this")
+    private ByteBuffer bufferWithRoom(int count) {
+        ByteBuffer last = waiting.peekLast();
+        if (last == null || last.capacity() - last.limit() < count) {
+            last = ByteBuffer.allocate(Math.max(count, LEAST_BUFFER_BYTES)).limit(0);
+            waiting.add(last);
+            waitingCost += last.capacity();
+            mostWaitingCost = Math.max(mostWaitingCost, waitingCost);
+            paused |= waitingCost >= capacity.getAsInt();
+        }
+        return last;
     }
 
     @Override
@@ -145,16 +156,12 @@ final class BodyPipe extends PushedStream implements BodyReceiver {
         }
         ByteBuffer taken = first.slice(first.position(), Math.min(mostBytes, first.remaining()));
         if (!first.position(first.position() + taken.remaining()).hasRemaining()) {
-            waitingCost -= cost(waiting.remove());
+            waitingCost -= waiting.remove().capacity();
         }
         if (paused && waitingCost <= capacity.getAsInt() / 2) {
             paused = false;
             roomAgain.run();
         }
         return taken;
-    }
-
-    private static int cost(ByteBuffer buffer) {
-        return Math.max(LEAST_COST, buffer.capacity());
     }
 }

@@ -28,7 +28,9 @@ final class ConnectionBudget {
     /** What a caller needs memory for. */
     enum Need {
         REQUEST(8),
-        /** The start of a large upload or download. It is refused earlier, so that small requests still find room. */
+        /** More bytes of a request that waits for its client. They are refused before requests that end at once. */
+        WAITING_REQUEST(6),
+        /** The start of a large upload or download. It is refused first, so that running ones can still grow. */
         TRANSFER(4);
 
         /** For each so many bytes that a caller holds, it must leave one byte free for others. */
@@ -105,7 +107,8 @@ final class ConnectionBudget {
         account.heldBytes = bytes;
         account.waitingSinceNanos = waitingSinceNanos;
         Group group = join(account, callers, new GroupKey(caller, 0));
-        return cost(account) <= before || (makeRoom(group, Need.REQUEST) && account.open);
+        Need need = waitingSinceNanos == NOT_WAITING ? Need.REQUEST : Need.WAITING_REQUEST;
+        return cost(account) <= before || (makeRoom(group, need) && account.open);
     }
 
     /** Reserves memory until the connection belongs to a stranger again. Returns false if it does not fit. */

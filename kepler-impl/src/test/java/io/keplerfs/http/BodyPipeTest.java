@@ -39,12 +39,13 @@ class BodyPipeTest {
     }
 
     @Test
-    void tinyBuffersCountForWhatTheyReallyHold() {
+    void tinyPiecesShareABuffer() throws IOException {
         for (int i = 0; i < 4; i++) {
             give(new byte[1]);
         }
 
-        assertThat(pipe.full()).isTrue();
+        assertThat(pipe.heldBytes()).isEqualTo(1024);
+        assertThat(pipe.read(new byte[10])).isEqualTo(4);
     }
 
     @Test

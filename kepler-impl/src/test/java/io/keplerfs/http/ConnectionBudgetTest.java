@@ -58,6 +58,16 @@ class ConnectionBudgetTest {
     }
 
     @Test
+    void slowBodiesLeaveRoomForRequestsThatEndAtOnce() {
+        Account account = open();
+
+        assertThat(budget.charge(open(), "app", 750_000, nanos)).isTrue();
+        assertThat(budget.charge(account, "app", 10_000, nanos)).isFalse();
+        budget.close(account);
+        assertThat(budget.charge(open(), "app", 10_000, NOT_WAITING)).isTrue();
+    }
+
+    @Test
     void aRequestEvictsOnlyClientsThatHaveStalled() {
         Account served = open();
         Account slow = open();
