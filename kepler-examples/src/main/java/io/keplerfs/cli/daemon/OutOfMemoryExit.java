@@ -81,6 +81,7 @@ public final class OutOfMemoryExit implements Thread.UncaughtExceptionHandler {
      * Finds a full heap whose errors some library swallows. The JVM clears all soft references before it throws such an error. It may
      * also clear them earlier, so this thread then tries to allocate, and dies of its own error if the heap is full.
      */
+    @SuppressWarnings("ReachabilityFenceUsage") // the fence only keeps the compiler from dropping the allocation
     private static void watchHeap(SoftReference<Object> first) {
         SoftReference<Object> canary = first;
         while (true) {
