@@ -55,6 +55,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             "this node has no memory for more requests of this caller. Nothing was changed, so try again, or ask another node",
             1);
 
+    /** Pieces of a body after which other connections get their turn. One read can bring ten thousand chunks of one byte. */
+    private static final int PIECES_PER_TURN = 32;
+
     private enum Phase {
         HEAD,
         BODY,
@@ -87,6 +90,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Whether a request without a body has ended before it had a receiver. The decoder delivers such an end with the head. */
     private boolean endWaits;
 
+    private int piecesInTurn;
     private int lastReadBytes;
 
     /** Size of a whole response that the client has not taken yet. */
@@ -232,6 +236,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             phase = Phase.SERVING;
             current.requestEnded = true;
             current.attempt(receiver::end);
+        } else if (++piecesInTurn == PIECES_PER_TURN) {
+            resumeAfterOthers();
         }
     }
 
@@ -254,7 +260,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         return account.isOpen()
                 && switch (phase) {
                     case HEAD, LINGER -> true;
-                    case BODY -> body != null && !body.full();
+                    case BODY -> body != null && !body.full() && piecesInTurn < PIECES_PER_TURN;
                     case SERVING, CLOSED -> false;
                 };
     }
@@ -272,6 +278,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Continues to read the body. Thread-safe. */
     private void roomAgain() {
         later(this::resume);
+    }
+
+    /** The event loop serves all other sockets before a scheduled task, but not before an ordinary one. */
+    private void resumeAfterOthers() {
+        Runnable nextTurn = () -> {
+            piecesInTurn = 0;
+            resume();
+        };
+        ctx.executor().schedule(nextTurn, 0, TimeUnit.NANOSECONDS);
     }
 
     /** Goes on after a pause, first with the bytes that have arrived before it. */
@@ -464,8 +479,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             waitForClient(gateway.timeouts().keepAlive());
             readOn();
             if (decoder.isPaused()) {
-                // The event loop serves all other sockets before a scheduled task, but not before an ordinary one.
-                ctx.executor().schedule(this::resume, 0, TimeUnit.NANOSECONDS);
+                resumeAfterOthers();
             }
         } else if (success && !answered.requestEnded) {
             linger();
