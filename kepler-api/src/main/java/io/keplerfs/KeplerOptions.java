@@ -558,8 +558,9 @@ public final class KeplerOptions {
         }
 
         /**
-         * Sets the secret that authenticates nodes to each other and encrypts their traffic, 12 characters or more. Use the
-         * same on every node. Default none.
+         * Sets the secret that authenticates nodes to each other and encrypts their traffic. Callers of the HTTP gateway then
+         * need a key, see {@link Credentials#root}. Use the same on every node, and a random one ({@link Secrets#random}). A new
+         * cluster needs 20 characters or more. Default none.
          */
         public Builder clusterSecret(String value) {
             return clusterSecrets(List.of(value));

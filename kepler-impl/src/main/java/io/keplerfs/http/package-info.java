@@ -6,10 +6,11 @@
  *
  * <pre>
  * start:     HttpGateway → ConnectionInitializer (Netty pipeline of each connection)
- * request:   ByteMeter → RequestDecoder → HttpConnection → Dispatcher → RequestTarget (endpoint, names, parameters)
- *            → BodyReceiver (CollectedBody, DiscardedBody, or BodyPipe to a worker)
+ * request:   ByteMeter → RequestDecoder → HttpConnection → Admission (RequestTarget, BrowserGuard, key or link, Permission)
+ *            → Dispatcher → BodyReceiver (CollectedBody, DiscardedBody, or BodyPipe to a worker)
  * operation: Dispatcher → FileUpload, FileDownload, KeysRoute, RepairRoutes, ... → KeplerCluster
  * response:  Exchange.answer → Reply → HttpConnection → HTTP encoder (large files: BodyWriter on a worker)
+ * end:       HttpConnection → AuditLog, GatewayMetrics
  * error:     Exchange.fail → ExceptionMapper → Problem → Reply
  * </pre>
  */

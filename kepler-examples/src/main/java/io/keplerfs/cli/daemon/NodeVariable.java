@@ -131,7 +131,7 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                 new NodeVariable(
                         CLUSTER_SECRET,
                         "empty",
-                        "Secret that authenticates nodes and encrypts their traffic, 12 characters or more, the same on "
+                        "Secret that authenticates nodes and encrypts their traffic, from `kepler keys new`, the same on "
                                 + "every node. "
                                 + "Without it, only loopback addresses are allowed. Of several, separated by "
                                 + "commas, the first is used "
