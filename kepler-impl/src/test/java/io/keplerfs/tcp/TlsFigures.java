@@ -37,9 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class TlsFigures {
-    private static final int ROUNDS = Integer.getInteger("rounds", 25);
-    private static final int WARM_UP_ROUNDS = 12;
-    private static final Duration TURN = Duration.ofMillis(750);
+    private static final int ROUNDS = Integer.getInteger("rounds", 75);
+    private static final int WARM_UP_ROUNDS = 36;
+    private static final Duration TURN = Duration.ofMillis(250);
     private static final int CALLERS = Integer.getInteger("callers", 32);
     private static final int FILES = 2000;
     private static final int CHUNK_BYTES = 4 << 20;
@@ -129,7 +129,7 @@ class TlsFigures {
         return clients.stream().map(client -> client.bucket("files")).toList();
     }
 
-    /** The ratio is the median of the ratios of the rounds. Its quartiles show how much the machine disturbed. */
+    /** The ratio is the median of the ratios of the rounds. Its 95 % interval reaches the root of their number to either side. */
     private void compare(String name, double unitsPerOperation, int callers, Operation plain, Operation tls)
             throws Exception {
         List<Turn> without = new ArrayList<>();
@@ -143,19 +143,20 @@ class TlsFigures {
                 without.add(tlsFirst ? second : first);
             }
         }
+        int reach = (int) Math.min((ROUNDS - 1) / 2, Math.round(Math.sqrt(ROUNDS)));
         double[] ratios = IntStream.range(0, ROUNDS)
                 .mapToDouble(i -> with.get(i).perSecond / without.get(i).perSecond)
                 .sorted()
                 .toArray();
         System.out.printf(
                 Locale.ROOT,
-                "%-24s plain %6.0f  TLS %6.0f  ratio %.3f (quartiles %.3f %.3f)  CPU us each: plain %.0f TLS %.0f%n",
+                "%-24s plain %6.0f  TLS %6.0f  ratio %.3f (95 %%: %.3f to %.3f)  CPU us each: plain %.0f TLS %.0f%n",
                 name,
                 median(without, Turn::perSecond) * unitsPerOperation,
                 median(with, Turn::perSecond) * unitsPerOperation,
                 ratios[ROUNDS / 2],
-                ratios[ROUNDS / 4],
-                ratios[3 * ROUNDS / 4],
+                ratios[ROUNDS / 2 - reach],
+                ratios[ROUNDS / 2 + reach],
                 median(without, Turn::cpuMicros) / unitsPerOperation,
                 median(with, Turn::cpuMicros) / unitsPerOperation);
     }
