@@ -90,7 +90,7 @@ class SlownessIT {
     @Test
     void aHundredClientsThatDoNotReadHoldUpNoOtherOne() throws Exception {
         http.putSeeded(daemons.a(), BUCKET, "big", 1, BIG_BYTES);
-        stall("GET /v1/files/" + BUCKET + "/big HTTP/1.1\r\nHost: x", new byte[0]);
+        stall("GET /v1/files/" + BUCKET + "/big HTTP/1.1\r\nHost: localhost", new byte[0]);
         for (Socket socket : stalled) {
             assertThat(socket.getInputStream().read()).isEqualTo('H');
         }
@@ -107,7 +107,7 @@ class SlownessIT {
     @Test
     void aHundredClientsThatStopSendingHoldUpNoOtherOne() throws Exception {
         stall(
-                "PUT /v1/files/" + BUCKET + "/stalled%d HTTP/1.1\r\nHost: x\r\nContent-Length: " + BIG_BYTES,
+                "PUT /v1/files/" + BUCKET + "/stalled%d HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BIG_BYTES,
                 new byte[100_000]);
         await().atMost(Daemons.PATIENCE)
                 .until(() -> http.text(daemons.a(), "/metrics").contains("kepler_http_requests_in_flight 101\n"));
