@@ -38,7 +38,7 @@ import java.util.UUID;
  * u8 content: 0 inline   bytes (of earlier releases)
  *             1 chunks   uint chunk size, bytes ids (32 each)
  *             2 tree     uint chunk size, uint ids per index chunk, bytes ids of index chunks (32 each)
- *             3 inline   32 bytes SHA-256 of the content, bytes
+ *             5 inline   32 bytes SHA-256 of the content, bytes
  * </pre>
  *
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
@@ -66,7 +66,7 @@ record Manifest(
     private static final int INLINE = 0;
     private static final int CHUNKS = 1;
     private static final int TREE = 2;
-    private static final int HASHED_INLINE = 3;
+    private static final int HASHED_INLINE = 5;
 
     /** The bytes, or where they are. */
     sealed interface Content {}
