@@ -365,6 +365,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (ctx.channel().isActive()) {
             gateway.metrics.evictedConnections.increment();
             log.debug("{} is closed in phase {} to make room for others", ctx.channel(), phase);
+            if (phase == Phase.BODY && exchange != null && exchange.claim()) {
+                // A proxy takes a node for dead that closes a connection without an answer.
+                send(exchange, NO_ROOM.reply());
+            }
             cut();
         }
     }

@@ -53,6 +53,21 @@ class BoundsTest {
     }
 
     @Test
+    void anEvictedRequestGetsAnAnswer() throws IOException {
+        GatewayFixture http = keep(new GatewayFixture(LIMITS.withConnections(20)));
+        Raw stranger = keep(http.raw())
+                .say(
+                        "GET /health/live HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n");
+        assertThat(stranger.head()).startsWith("HTTP/1.1 100 ");
+
+        for (int i = 0; i < 30; i++) {
+            keep(http.raw()).say("GET /health/live HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n");
+        }
+
+        assertThat(stranger.rest()).startsWith("HTTP/1.1 503 ");
+    }
+
+    @Test
     void aHeadOfManyTinyFieldsCountsForItsObjects() throws IOException {
         GatewayFixture http = keep(new GatewayFixture(LIMITS.withMemory(1 << 20)));
 
