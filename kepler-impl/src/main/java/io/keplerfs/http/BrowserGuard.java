@@ -110,8 +110,8 @@ final class BrowserGuard {
         response.set(RESOURCE_POLICY, exchange.link == null ? "same-origin" : "cross-origin");
         response.set(HttpHeaderNames.VARY, "Origin");
         String origin = exchange.headers().get(HttpHeaderNames.ORIGIN);
-        if (origin != null && isListed(origin)) {
-            response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin)
+        if (origin != null && (exchange.link != null || isListed(origin))) {
+            response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, exchange.link == null ? origin : "*")
                     .set(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, "*");
         }
     }

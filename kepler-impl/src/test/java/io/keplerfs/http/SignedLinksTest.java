@@ -51,6 +51,9 @@ class SignedLinksTest {
             Answer embedded = cluster.call("GET", link, "Sec-Fetch-Site", "cross-site", "Range", "bytes=0-3");
             assertThat(embedded.text()).isEqualTo("priv");
             assertThat(embedded.header("Cross-Origin-Resource-Policy")).isEqualTo("cross-origin");
+            assertThat(cluster.call("GET", link, "Origin", "https://blog.example")
+                            .header("Access-Control-Allow-Origin"))
+                    .isEqualTo("*");
             for (String forged : List.of(
                     link.replace("/file?", "/other?"),
                     link.replace("/box/", "/bag/"),
