@@ -1,8 +1,11 @@
 package io.keplerfs.http;
 
+import com.google.common.base.Ascii;
 import com.google.gson.JsonObject;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.KeyCache;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -15,8 +18,10 @@ import org.slf4j.LoggerFactory;
  * refused caller. A line has no secret, no signature and no body. Thread-safe.
  */
 final class AuditLog {
-    /** Strangers must not fill the disk. The next line about a refusal says how many were left out. */
-    private static final int REFUSALS_PER_SECOND = 20;
+    /** Refusals and links must not fill the disk. The next line of the same kind says how many were left out. */
+    private static final int LINES_PER_SECOND = 20;
+
+    private static final int MAX_REFUSED_NAME = 200;
 
     private static final Set<String> REFUSED = Set.of("401", "403", "421");
 
@@ -27,10 +32,11 @@ final class AuditLog {
 
     private final GatewayOptions options;
 
-    /** Two limits, so that a flood of strangers hides no holder of a key. */
+    /** Separate limits, so that a flood of strangers hides no holder of a key. */
     private final Limit strangers = new Limit();
 
     private final Limit keyHolders = new Limit();
+    private final Limit links = new Limit();
 
     AuditLog(GatewayOptions options) {
         this.options = options;
@@ -38,14 +44,20 @@ final class AuditLog {
 
     /** @param outcome status code, or {@link GatewayMetrics#ABORTED} */
     void record(Exchange exchange, String outcome) {
-        if (REFUSED.contains(outcome)) {
-            long second = TimeUnit.NANOSECONDS.toSeconds(options.nanoClock().getAsLong());
-            (exchange.caller.hasKey() ? keyHolders : strangers)
-                    .take(second)
-                    .ifPresent(leftOut -> write(exchange, outcome, leftOut));
+        if (REFUSED.contains(outcome) || triesWrongKey(exchange)) {
+            writeWithin(exchange.caller.hasKey() ? keyHolders : strangers, exchange, outcome);
+        } else if (exchange.endpoint() == Endpoint.LINKS && outcome.equals("201")) {
+            writeWithin(links, exchange, outcome);
         } else if (exchange.admitted && isWanted(exchange)) {
             write(exchange, outcome, 0);
         }
+    }
+
+    /** Routes that need no key refuse nobody, but their answer tells whether a key is valid. */
+    private static boolean triesWrongKey(Exchange exchange) {
+        return exchange.admitted
+                && exchange.caller.isStranger()
+                && exchange.headers().contains(HttpHeaderNames.AUTHORIZATION);
     }
 
     private boolean isWanted(Exchange exchange) {
@@ -54,16 +66,21 @@ final class AuditLog {
                 .orElse(Permission.PUBLIC)) {
             case OPERATE, BUCKETS -> true;
             case WRITE -> options.access().settings().auditWrites();
-            case ANY_KEY -> exchange.endpoint() == Endpoint.LINKS;
-            case PUBLIC, OPTIONAL_KEY, READ -> false;
+            case PUBLIC, OPTIONAL_KEY, ANY_KEY, READ -> false;
         };
+    }
+
+    private void writeWithin(Limit limit, Exchange exchange, String outcome) {
+        long second = TimeUnit.NANOSECONDS.toSeconds(options.nanoClock().getAsLong());
+        limit.take(second).ifPresent(leftOut -> write(exchange, outcome, leftOut));
     }
 
     private void write(Exchange exchange, String outcome, long leftOut) {
         JsonObject line = new JsonObject();
         line.addProperty("time", Json.time(options.wallClock().instant()));
         line.addProperty("node", options.label());
-        line.addProperty("keyId", keyId(exchange));
+        line.addProperty("keyId", exchange.caller.id());
+        claimedId(exchange).ifPresent(id -> line.addProperty("claimedId", id));
         line.addProperty("address", exchange.address().getHostAddress());
         String forwarded = exchange.headers().get("X-Forwarded-For");
         if (forwarded != null) {
@@ -85,21 +102,21 @@ final class AuditLog {
     }
 
     /** The id of a refused key is named only if such a key exists. Otherwise it may be a secret in the wrong place. */
-    private String keyId(Exchange exchange) {
+    private Optional<String> claimedId(Exchange exchange) {
         KeyCache keys = options.access().authenticator().keys();
-        return exchange.caller.hasKey()
-                ? exchange.caller.id()
-                : ShownKey.of(exchange.headers())
-                        .map(ShownKey::id)
-                        .filter(id -> !exchange.admitted
-                                && (id.equals(Caller.ROOT.id()) || keys.find(id).isPresent()))
-                        .orElse(exchange.caller.id());
+        return ShownKey.of(exchange.headers())
+                .filter(shown -> !exchange.caller.hasKey())
+                .map(ShownKey::id)
+                .filter(id -> id.equals(Caller.ROOT.id()) || keys.find(id).isPresent());
     }
 
-    /** The key of the file, or the name of the node, job or key. A caller may have put a whole access key in place of its id. */
+    /** The key of the file, or the name of the node, job, key or backup. A caller may have put a whole access key in place of its id. */
     private static String subject(Exchange exchange) {
         String name = exchange.target.key();
-        return exchange.target.bucket().isEmpty() ? RequestText.printable(name.startsWith("kfs_") ? "" : name) : name;
+        if (exchange.target.bucket().isEmpty()) {
+            return RequestText.printable(name.startsWith("kfs_") ? "" : name);
+        }
+        return exchange.admitted ? name : Ascii.truncate(name, MAX_REFUSED_NAME, "...");
     }
 
     private static final class Limit {
@@ -111,7 +128,7 @@ final class AuditLog {
         synchronized OptionalLong take(long now) {
             written = now == second ? written + 1 : 1;
             second = now;
-            if (written > REFUSALS_PER_SECOND) {
+            if (written > LINES_PER_SECOND) {
                 leftOut++;
                 return OptionalLong.empty();
             }

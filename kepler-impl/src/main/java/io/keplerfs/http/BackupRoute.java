@@ -25,6 +25,7 @@ final class BackupRoute {
                 .text("to")
                 .orElseThrow(() -> RefusedRequestException.invalid(
                         "the parameter to is missing. Give the absolute path of the new file: ?to=/backups/a.db")));
+        exchange.target = target.about("", to.toString());
         exchange.then(backups.apply(to), backup -> exchange.answer(Reply.json(json(backup))));
     }
 

@@ -11,6 +11,7 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
@@ -93,5 +95,37 @@ class AuditLogTest {
                 return lines().stream().anyMatch(line -> line.has("leftOut"));
             });
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/keys", "/v1/session", "/health/live"})
+    void aGuessIsLoggedButNotInTheNameOfTheKey(String path) throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            cluster.get(0, path, Credentials.of("root", "guess"));
+        }
+
+        assertThat(lines()).singleElement().asString().contains("\"keyId\":\"\",\"claimedId\":\"root\"");
+    }
+
+    @Test
+    void malformedLinksAndLongNamesDoNotFillTheLog() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            cluster.send("POST", cluster.url(0) + "/v1/links", ROOT, "{}");
+            cluster.call("GET", "/v1/files/box/" + "x".repeat(1000));
+        }
+
+        assertThat(lines()).singleElement().asString().hasSizeLessThan(500);
+    }
+
+    @Test
+    void aBackupIsLoggedWithItsFileAndALinkWithItsKey(@TempDir Path home) throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            cluster.send("POST", cluster.url(0) + "/v1/backup?to=" + home.resolve("a.db"), ROOT, "");
+            cluster.send("POST", cluster.url(0) + "/v1/links", ROOT, "{\"bucket\":\"box\",\"key\":\"file\"}");
+        }
+
+        assertThat(lines())
+                .map(line -> line.get("key").getAsString())
+                .containsExactly(home.resolve("a.db").toString(), "file");
     }
 }

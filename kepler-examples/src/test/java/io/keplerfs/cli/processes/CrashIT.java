@@ -113,8 +113,8 @@ class CrashIT {
         Daemon daemon = daemons.b();
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), daemon.port("HTTP_PORT"))) {
             OutputStream out = socket.getOutputStream();
-            out.write(("PUT /v1/files/" + BUCKET + "/broken-off HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BIG_BYTES
-                            + "\r\n\r\n")
+            out.write(("PUT /v1/files/" + BUCKET + "/broken-off HTTP/1.1\r\nHost: localhost\r\nContent-Length: "
+                            + BIG_BYTES + "\r\n\r\n")
                     .getBytes(StandardCharsets.US_ASCII));
             new SeededStream(31, BIG_BYTES / 3).transferTo(out);
         }
