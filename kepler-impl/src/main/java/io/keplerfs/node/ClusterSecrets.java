@@ -48,10 +48,17 @@ final class ClusterSecrets implements ClusterKeys {
      * Reads the stored secrets and adds the configured ones.
      *
      * @param configured secrets of the options. The first is used, unless another was chosen after it became the first
+     * @param mayOpen whether a node that had a secret may go on without one
      */
-    static ClusterSecrets open(Store store, List<String> configured) throws IOException {
+    static ClusterSecrets open(Store store, List<String> configured, boolean mayOpen) throws IOException {
         ClusterSecretsRecord stored = await(store.read(ClusterSecretsRecord::read));
         ClusterSecretsRecord started = stored.startedWith(configured);
+        if (started.known(configured).isEmpty() && !stored.configured().isEmpty() && !mayOpen) {
+            throw new IllegalArgumentException(
+                    "this node had the cluster secret " + stored.configured().get(0)
+                            + ", and without one it would serve its files to every caller. Set CLUSTER_SECRET_FILE or CLUSTER_SECRET (clusterSecret). "
+                            + "To open the cluster on purpose, set HTTP_AUTH=open (httpAccess)");
+        }
         if (!started.equals(stored)) {
             await(store.write(tables -> {
                 started.write(tables);
@@ -63,6 +70,11 @@ final class ClusterSecrets implements ClusterKeys {
                     "cluster secrets {} are configured, but were removed at run time and stay removed. Change CLUSTER_SECRET to {}",
                     started.removed(),
                     started.known(configured).keySet());
+        }
+        if (!started.added().isEmpty()) {
+            log.warn(
+                    "this node also accepts the cluster secrets {}, which were added at run time. Put them into CLUSTER_SECRET, or remove them with 'kepler keys remove'",
+                    started.added().stream().map(Keyring::fingerprint).toList());
         }
         return new ClusterSecrets(store, configured, started);
     }

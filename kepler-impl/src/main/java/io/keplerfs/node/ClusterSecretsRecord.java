@@ -51,8 +51,12 @@ record ClusterSecretsRecord(List<String> added, List<String> configured, String 
         List<String> now = secrets.stream().map(Keyring::fingerprint).toList();
         boolean newFirst =
                 !now.isEmpty() && (configured.isEmpty() || !configured.get(0).equals(now.get(0)));
+        // An operator who starts with a secret that the node has never seen replaces all others, as after a leak.
+        boolean replaced = newFirst && !configured.contains(now.get(0)) && !added.contains(secrets.get(0));
         return new ClusterSecretsRecord(
-                added.stream().filter(secret -> !secrets.contains(secret)).toList(),
+                added.stream()
+                        .filter(secret -> !replaced && !secrets.contains(secret))
+                        .toList(),
                 now,
                 newFirst ? "" : primary,
                 removed.stream()

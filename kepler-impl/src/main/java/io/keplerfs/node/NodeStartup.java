@@ -29,6 +29,7 @@ import io.keplerfs.swim.SwimMembership;
 import io.keplerfs.tcp.TcpTransport;
 import io.keplerfs.tls.CertificateFiles;
 import io.keplerfs.tls.TlsIdentity;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
@@ -37,10 +38,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -89,6 +93,7 @@ final class NodeStartup {
     private final RetentionTimes retention;
     private final NodeThreads threads;
     private final CloseStack closeStack = new CloseStack();
+    private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
     private final SecureRandom random = new SecureRandom();
     private final ClusterTime time = new ClusterTime(System::nanoTime, System.currentTimeMillis());
 
@@ -132,14 +137,15 @@ final class NodeStartup {
         Listeners listeners = closeStack.add(new Listeners(threads.of("events")));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
-                watch(options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
+                watch("transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
         Transport transport = closeStack.add(options.transport()
                 .<Transport>map(Supplier::get)
                 .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates)));
         Membership membership = closeStack.add(options.membership()
                 .<Membership>map(Supplier::get)
                 .orElseGet(() -> new SwimMembership(System::nanoTime, random)));
-        ClusterSecrets secrets = ClusterSecrets.open(store, options.clusterSecrets());
+        ClusterSecrets secrets = ClusterSecrets.open(
+                store, options.clusterSecrets(), options.httpAccess().auth().equals(Optional.of(HttpAccess.Auth.OPEN)));
         warnIfInsecure(secrets);
         LateBound<NodeParts> built = new LateBound<>();
         NodeAccess access = new NodeAccess(options, secrets.ring(), loop, built);
@@ -298,7 +304,7 @@ final class NodeStartup {
         GatewayOptions gateway = new GatewayOptions(
                 options.bindHost(),
                 options.httpPort(),
-                watch(options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
+                watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
                         .map(identity -> () -> identity.get().sharedContext()),
                 options.label(),
                 version(),
@@ -317,20 +323,23 @@ final class NodeStartup {
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */
-    private Optional<Supplier<TlsIdentity>> watch(Optional<TlsFiles> files, String settings) throws IOException {
+    private Optional<Supplier<TlsIdentity>> watch(String port, Optional<TlsFiles> files, String settings)
+            throws IOException {
         if (files.isEmpty()) {
             return Optional.empty();
         }
         CertificateFiles certificates = new CertificateFiles(files.get(), settings);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.of("certificates"));
         closeStack.add(() -> end(timer));
-        var unused = timer.scheduleWithFixedDelay(certificates::refresh, 1, 1, TimeUnit.SECONDS);
+        var unused = timer.scheduleWithFixedDelay(() -> certificates.refresh(Instant.now()), 0, 1, TimeUnit.SECONDS);
+        certificatesByPort.put(port, certificates);
         return Optional.of(certificates);
     }
 
-    private static List<Measure> measures(NodeParts parts, Membership membership) {
+    private List<Measure> measures(NodeParts parts, Membership membership) {
         List<Measure> measures = new ArrayList<>(membership.report().measures());
         measures.addAll(parts.repairMeasures());
+        certificatesByPort.forEach((port, files) -> measures.add(files.measure(port)));
         return measures;
     }
 

@@ -1,9 +1,15 @@
 package io.keplerfs.tls;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.TlsFiles;
+import io.keplerfs.values.Measure;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,12 +21,16 @@ import org.slf4j.LoggerFactory;
  * symbolic link is swapped. One thread refreshes, and any thread may get the identity.
  */
 public final class CertificateFiles implements Supplier<TlsIdentity> {
+    /** Time before the end of a certificate from which the node warns. It is at most a fifth of the lifetime. */
+    private static final Duration NOTICE = Duration.ofDays(14);
+
     private static final Logger log = LoggerFactory.getLogger(CertificateFiles.class);
 
     private final TlsFiles files;
     private final String settings;
     private Content loaded;
     private String lastProblem = "";
+    private String lastWarning = "";
     private volatile TlsIdentity identity;
 
     private record Content(
@@ -66,12 +76,16 @@ public final class CertificateFiles implements Supplier<TlsIdentity> {
         return identity;
     }
 
-    /** Reads the files again. If they cannot be used, it keeps the identity and warns once. */
-    public void refresh() {
+    /** Reads the files again. If they cannot be used, it keeps the identity. It warns once of that, and daily of a near end. */
+    public void refresh(Instant time) {
         try {
             Content now = Content.read(files);
             if (!now.equals(loaded)) {
-                identity = now.identity();
+                TlsIdentity next = now.identity();
+                if (isValid(identity, time) && !isValid(next, time)) {
+                    throw new IOException(validity(next));
+                }
+                identity = next;
                 loaded = now;
                 logCertificate();
             }
@@ -82,11 +96,51 @@ public final class CertificateFiles implements Supplier<TlsIdentity> {
                 log.warn(
                         "{}. This node keeps its former certificate, which is valid until {}. Check {}",
                         problem,
-                        identity.certificate().getNotAfter().toInstant(),
+                        end(identity),
                         settings);
             }
             lastProblem = problem;
         }
+        warnOfEnd(time);
+    }
+
+    private void warnOfEnd(Instant time) {
+        Duration fifth = Duration.between(start(identity), end(identity)).dividedBy(5);
+        boolean valid = isValid(identity, time);
+        if (valid && isValid(identity, time.plus(Comparators.min(NOTICE, fifth)))) {
+            return;
+        }
+        String warning = validity(identity) + ", and today is " + LocalDate.ofInstant(time, ZoneOffset.UTC)
+                + (valid ? ". Renew it soon" : ". Others refuse new connections now");
+        if (!warning.equals(lastWarning)) {
+            log.warn("{}. Check {}", warning, settings);
+        }
+        lastWarning = warning;
+    }
+
+    /** The metric with the end of the certificate. */
+    public Measure measure(String port) {
+        return Measure.gauge(
+                "kepler_certificate_expiry_timestamp_seconds",
+                "End of the certificate that this node shows",
+                "port=\"" + port + "\"",
+                (double) end(identity).getEpochSecond());
+    }
+
+    private String validity(TlsIdentity of) {
+        return "the certificate from " + files.certificate() + " is valid only from " + start(of) + " to " + end(of);
+    }
+
+    private static boolean isValid(TlsIdentity of, Instant time) {
+        return !time.isBefore(start(of)) && time.isBefore(end(of));
+    }
+
+    private static Instant start(TlsIdentity of) {
+        return of.certificate().getNotBefore().toInstant();
+    }
+
+    private static Instant end(TlsIdentity of) {
+        return of.certificate().getNotAfter().toInstant();
     }
 
     private void logCertificate() {
@@ -94,6 +148,6 @@ public final class CertificateFiles implements Supplier<TlsIdentity> {
                 "new connections use the certificate of {} from {}, which is valid until {}",
                 identity.certificate().getSubjectX500Principal(),
                 files.certificate(),
-                identity.certificate().getNotAfter().toInstant());
+                end(identity));
     }
 }

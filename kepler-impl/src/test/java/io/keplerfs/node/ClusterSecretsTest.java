@@ -26,7 +26,7 @@ class ClusterSecretsTest {
     }
 
     private ClusterSecrets startWith(String... configured) throws IOException {
-        return ClusterSecrets.open(store, List.of(configured));
+        return ClusterSecrets.open(store, List.of(configured), false);
     }
 
     private static String fingerprint(String secret) {
@@ -82,7 +82,16 @@ class ClusterSecretsTest {
         keys.add(NEW);
         keys.use(fingerprint(NEW));
 
+        keys.add(OTHER);
+
         assertThat(startWith(OTHER).ring()).isEqualTo(new Keyring(List.of(OTHER, NEW)));
+    }
+
+    @Test
+    void aStartWithAnUnknownSecretEndsTheAddedOnes() throws Exception {
+        startWith(OLD).add(NEW);
+
+        assertThat(startWith(OTHER).ring()).isEqualTo(Keyring.of(OTHER));
     }
 
     @Test
@@ -151,5 +160,14 @@ class ClusterSecretsTest {
                         + store.read(ClusterSecretsRecord::read).join())
                 .doesNotContain(OLD, NEW)
                 .contains(fingerprint(OLD));
+    }
+
+    @Test
+    void aClosedNodeOpensOnlyOnPurpose() throws Exception {
+        startWith(OLD);
+
+        assertThatThrownBy(this::startWith).hasMessageContaining(fingerprint(OLD));
+        assertThatThrownBy(this::startWith).as("second try").hasMessageContaining("HTTP_AUTH=open");
+        assertThat(ClusterSecrets.open(store, List.of(), true).ring()).isEqualTo(Keyring.NONE);
     }
 }

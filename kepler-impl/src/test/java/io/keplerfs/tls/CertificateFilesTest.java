@@ -3,12 +3,18 @@ package io.keplerfs.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.keplerfs.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class CertificateFilesTest {
     private OpenSsl openssl;
@@ -67,16 +74,51 @@ class CertificateFilesTest {
         for (String wrong :
                 List.of(Files.readString(files.key()), "", key.substring(0, 100), key.replace("MI", "AA"))) {
             Files.writeString(files.key(), wrong);
-            watched.refresh();
+            watched.refresh(Instant.now());
             assertThat(watched.get()).isSameAs(old);
         }
         Files.delete(files.key());
-        watched.refresh();
+        watched.refresh(Instant.now());
         assertThat(watched.get()).isSameAs(old);
 
         Files.writeString(files.key(), key);
-        watched.refresh();
+        watched.refresh(Instant.now());
         assertThat(watched.get().certificate()).isEqualTo(certificateOf(next));
+    }
+
+    @Test
+    void anExpiredCertificateDoesNotReplaceAValidOne() throws Exception {
+        TlsFiles files = openssl.issue("DNS:a");
+        TlsFiles brief = openssl.issueForOneDay("DNS:a");
+        CertificateFiles watched = new CertificateFiles(files, "X");
+        TlsIdentity old = watched.get();
+
+        Files.copy(brief.certificate(), files.certificate(), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(brief.key(), files.key(), StandardCopyOption.REPLACE_EXISTING);
+        watched.refresh(Instant.now().plus(Duration.ofDays(2)));
+
+        assertThat(watched.get()).isSameAs(old);
+    }
+
+    @Test
+    void theEndOfACertificateIsAnnounced() throws Exception {
+        TlsFiles files = openssl.issue("DNS:a");
+        CertificateFiles watched = new CertificateFiles(files, "X");
+        Instant end = certificateOf(files).getNotAfter().toInstant();
+        Logger log = (Logger) LoggerFactory.getLogger(CertificateFiles.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.setLevel(Level.WARN);
+        log.addAppender(lines);
+
+        for (int daysLeft : List.of(20, 3, 3, 0)) {
+            watched.refresh(end.minus(Duration.ofDays(daysLeft)));
+        }
+
+        log.detachAppender(lines);
+        log.setLevel(null);
+        assertThat(lines.list).hasSize(2).asString().containsSubsequence("Renew it soon", "refuse new connections");
+        assertThat((long) watched.measure("http").value()).isEqualTo(end.getEpochSecond());
     }
 
     private static X509Certificate certificateOf(TlsFiles files) throws IOException {

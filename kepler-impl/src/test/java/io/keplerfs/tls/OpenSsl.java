@@ -32,12 +32,20 @@ public final class OpenSsl {
     }
 
     public TlsFiles issue(String name, String keyCommand) throws Exception {
+        return issue(name, keyCommand, 30);
+    }
+
+    TlsFiles issueForOneDay(String name) throws Exception {
+        return issue(name, EC_KEY, 1);
+    }
+
+    private TlsFiles issue(String name, String keyCommand, int days) throws Exception {
         String own = Files.createTempDirectory(directory, "node").getFileName().toString();
         Path key = run(own + "/tls.key", keyCommand);
         Path certificate = run(
                 own + "/tls.crt",
                 "req -x509 -CA ca.pem -CAkey ca.key -passin pass:word -key " + own + "/tls.key -subj /CN=" + own
-                        + " -addext basicConstraints=CA:FALSE -addext subjectAltName=" + name);
+                        + " -addext basicConstraints=CA:FALSE -addext subjectAltName=" + name + " -days " + days);
         return new TlsFiles(certificate, key, Optional.of(authority()));
     }
 
