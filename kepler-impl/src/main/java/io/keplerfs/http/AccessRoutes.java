@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
@@ -69,16 +70,21 @@ final class AccessRoutes {
         CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
                 ? admin.accessKeys()
                         .importKeyAsync(AccessJson.required(body, "id"), AccessJson.required(body, "secret"), options)
-                        .thenApply(AccessJson::of)
-                : admin.accessKeys().createAsync(options).thenApply(AccessRoutes::withSecret);
-        exchange.then(created, key -> {
-            exchange.target = exchange.target.about("", AccessJson.required(key, "id"));
-            exchange.answer(Reply.json(HttpResponseStatus.CREATED, key));
-        });
+                        .thenApply(key -> audited(exchange, key))
+                : admin.accessKeys()
+                        .createAsync(options)
+                        .thenApply(made -> withSecret(audited(exchange, made.key()), made));
+        exchange.then(created, key -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, key)));
     }
 
-    private static JsonObject withSecret(AccessKeys.Created created) {
-        JsonObject json = AccessJson.of(created.key());
+    /** Notes the key for the audit log, and returns its JSON. */
+    private static JsonObject audited(Exchange exchange, AccessKey key) {
+        exchange.target = exchange.target.about("", key.id());
+        exchange.changedKey = key;
+        return AccessJson.of(key);
+    }
+
+    private static JsonObject withSecret(JsonObject json, AccessKeys.Created created) {
         json.addProperty("secret", created.secret());
         json.addProperty("token", created.credentials().bearerToken());
         return json;
@@ -92,7 +98,7 @@ final class AccessRoutes {
         AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled");
         exchange.then(
                 admin.accessKeys().changeAsync(exchange.target.key(), AccessJson.options(body)),
-                key -> answerWhenInEffect(exchange, Reply.json(AccessJson.of(key))));
+                key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));
     }
 
     private void remove(Exchange exchange, String id) {

@@ -2,8 +2,10 @@ package io.keplerfs.http;
 
 import com.google.common.base.Ascii;
 import com.google.gson.JsonObject;
+import io.keplerfs.access.AccessJson;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.KeyCache;
+import io.keplerfs.admin.AccessKey;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -91,6 +93,10 @@ final class AuditLog {
         line.addProperty("bucket", exchange.target.bucket());
         line.addProperty("key", subject(exchange));
         line.addProperty("status", outcome.equals(GatewayMetrics.ABORTED) ? 0 : Integer.parseInt(outcome));
+        AccessKey changed = exchange.changedKey;
+        if (changed != null) {
+            line.add("accessKey", AccessJson.of(changed));
+        }
         if (leftOut > 0) {
             line.addProperty("leftOut", leftOut);
         }

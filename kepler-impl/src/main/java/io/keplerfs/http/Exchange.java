@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.admin.AccessKey;
 import io.keplerfs.fatal.OutOfMemory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -46,6 +47,9 @@ final class Exchange {
 
     /** The valid link that the request shows in place of a key. */
     volatile @Nullable SignedLink link;
+
+    /** The access key that the call has made or changed, for the audit log. */
+    volatile @Nullable AccessKey changedKey;
 
     /** Whether the caller may make this request. */
     volatile boolean admitted;

@@ -27,7 +27,9 @@ final class KeysRoute {
     void add(Exchange exchange, JsonObject body) throws RefusedRequestException {
         String secret = AccessJson.required(body, "secret");
         gateway.workers.run(() -> exchange.attempt(() -> {
-            answer(exchange, Optional.of(add(secret)));
+            ClusterKeys.Key added = add(secret);
+            exchange.target = exchange.target.about("", added.fingerprint());
+            answer(exchange, Optional.of(added));
         }));
     }
 

@@ -11,6 +11,7 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import io.keplerfs.admin.Right;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -127,5 +128,15 @@ class AuditLogTest {
         assertThat(lines())
                 .map(line -> line.get("key").getAsString())
                 .containsExactly(home.resolve("a.db").toString(), "file");
+    }
+
+    @Test
+    void aChangedKeyIsLoggedWithItsRights() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            String id = cluster.key(Right.READ, "box").key().id();
+            cluster.send("PATCH", cluster.url(0) + "/v1/access-keys/" + id, ROOT, "{\"rights\":{\"operate\":true}}");
+        }
+
+        assertThat(lines()).singleElement().asString().contains("\"operate\":true");
     }
 }
