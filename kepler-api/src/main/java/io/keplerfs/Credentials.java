@@ -18,6 +18,7 @@ public record Credentials(String bearerToken, Optional<Path> caFile) {
 
     /** @throws IllegalArgumentException if the token cannot be sent as a header. The message does not contain the token */
     public Credentials {
+        bearerToken = bearerToken.strip();
         if (!bearerToken.chars().allMatch(c -> c > ' ' && c < 127)) {
             throw new IllegalArgumentException("the key has characters that no header can carry");
         }
@@ -35,7 +36,7 @@ public record Credentials(String bearerToken, Optional<Path> caFile) {
 
     /** Derives the root key, which has all rights as long as the nodes accept this cluster secret. */
     public static Credentials root(String clusterSecret) {
-        return of("root", Secrets.derive(clusterSecret, "keplerfs root key 1"));
+        return of("root", Secrets.derive(clusterSecret.strip(), "keplerfs root key 1"));
     }
 
     /**
@@ -61,6 +62,10 @@ public record Credentials(String bearerToken, Optional<Path> caFile) {
             return new Credentials(key);
         }
         String secrets = Secrets.read(variables, "CLUSTER_SECRET");
+        if (variables.containsKey("KEPLER_KEY") && !secrets.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "KEPLER_KEY is set but empty. Unset it to call with the root key of the cluster secret");
+        }
         return secrets.isEmpty() ? NONE : root(secrets.split(",", -1)[0]);
     }
 

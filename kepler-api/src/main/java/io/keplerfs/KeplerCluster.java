@@ -35,6 +35,10 @@ public interface KeplerCluster extends AutoCloseable {
     }
 
     private static URI gatewayUri(String url) {
+        if (url.contains("@")) {
+            throw new IllegalArgumentException(
+                    "the address of a gateway takes no user and no password. Pass the key in KEPLER_KEY (Credentials)");
+        }
         try {
             return new URI(url);
         } catch (URISyntaxException malformed) {

@@ -560,10 +560,10 @@ public final class KeplerOptions {
         /**
          * Sets the secret that authenticates nodes to each other and encrypts their traffic. Callers of the HTTP gateway then
          * need a key, see {@link Credentials#root}. Use the same on every node, and a random one ({@link Secrets#random}). A new
-         * cluster needs 20 characters or more. Default none.
+         * cluster needs 20 characters or more. White space at its ends does not count. Default none.
          */
         public Builder clusterSecret(String value) {
-            return clusterSecrets(List.of(value));
+            return clusterSecrets(List.of(Objects.requireNonNull(value, "clusterSecret")));
         }
 
         /**
@@ -571,13 +571,14 @@ public final class KeplerOptions {
          * restarting one node after another. {@link io.keplerfs.admin.ClusterKeys} changes it without restarts.
          */
         public Builder clusterSecrets(List<String> values) {
-            for (String value : values) {
+            List<String> secrets = values.stream().map(String::strip).toList();
+            for (String value : secrets) {
                 if (value.length() < Keyring.MIN_SECRET_CHARACTERS) {
                     throw new IllegalArgumentException("the cluster secret is weak: "
                             + Secrets.weakness(value).orElseThrow() + ". 'kepler keys new' prints a strong one");
                 }
             }
-            clusterSecrets = new Keyring(values).secrets();
+            clusterSecrets = new Keyring(secrets).secrets();
             return this;
         }
 

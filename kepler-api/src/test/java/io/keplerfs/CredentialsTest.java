@@ -3,6 +3,7 @@ package io.keplerfs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.values.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class CredentialsTest {
     void aFileCountsOnlyIfItIsPrivateAndNotEmpty(@TempDir Path home) throws IOException {
         Path file = Files.writeString(home.resolve("secret"), SECRET + "\r\n");
         Map<String, String> variables = Map.of("CLUSTER_SECRET_FILE", file.toString());
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         assertThatThrownBy(() -> Credentials.from(variables))
                 .hasMessageContaining("chmod 600")
                 .hasMessageNotContaining(SECRET);
@@ -43,5 +44,52 @@ class CredentialsTest {
 
         Files.writeString(file, "\n");
         assertThatThrownBy(() -> Credentials.from(variables)).hasMessageContaining("empty");
+    }
+
+    @Test
+    void onlyRootMayLetAGroupReadASecret(@TempDir Path home) throws IOException {
+        Path file = Files.writeString(home.resolve("secret"), SECRET);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r--r-----"));
+        Map<String, String> variables = Map.of("CLUSTER_SECRET_FILE", file.toString());
+
+        if (Files.getAttribute(file, "unix:uid").equals(0)) {
+            assertThat(Credentials.from(variables)).isEqualTo(Credentials.root(SECRET));
+            Files.setAttribute(file, "unix:uid", 1000);
+        }
+        assertThatThrownBy(() -> Credentials.from(variables)).hasMessageContaining("chmod 600");
+    }
+
+    @Test
+    void aSecretInTheWrongPlaceIsNotPrinted() {
+        assertThatThrownBy(() -> Credentials.from(Map.of("CLUSTER_SECRET_FILE", SECRET)))
+                .hasMessageNotContaining(SECRET)
+                .hasNoCause();
+        assertThatThrownBy(() -> KeplerCluster.connect("http://id:hunter2@host", Credentials.NONE))
+                .hasMessageContaining("KEPLER_KEY")
+                .hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void thePathOfAFileIsAWeakSecret(@TempDir Path home) throws IOException {
+        Path file = Files.writeString(home.resolve("cluster.secret"), SECRET);
+
+        assertThat(Secrets.weakness(file.toString()).orElseThrow()).contains("CLUSTER_SECRET_FILE");
+    }
+
+    @Test
+    void theEndOfALineIsNoPartOfASecret() {
+        assertThat(Credentials.root(SECRET + "\n")).isEqualTo(Credentials.root(SECRET));
+        assertThat(new Credentials("kfs_a_b\n")).isEqualTo(Credentials.of("a", "b"));
+        assertThat(KeplerOptions.local("a", Path.of("data"))
+                        .clusterSecret(SECRET + "\n")
+                        .build()
+                        .clusterSecret())
+                .hasValue(SECRET);
+    }
+
+    @Test
+    void anEmptyKeyDoesNotMeanRoot() {
+        assertThatThrownBy(() -> Credentials.from(Map.of("CLUSTER_SECRET", SECRET, "KEPLER_KEY", "")))
+                .hasMessageContaining("empty");
     }
 }

@@ -1,10 +1,10 @@
 package io.keplerfs.values;
 
+import java.io.File;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
@@ -43,7 +43,9 @@ public final class Secrets {
 
     /** Says why a cluster secret is easy to guess. Empty if nothing shows that. */
     public static Optional<String> weakness(String secret) {
-        if (secret.length() < STRONG_CHARACTERS) {
+        if (secret.contains(File.separator) && new File(secret).isFile()) {
+            return Optional.of("it is the path of a file, which belongs into CLUSTER_SECRET_FILE");
+        } else if (secret.length() < STRONG_CHARACTERS) {
             return Optional.of("it has " + secret.length() + " characters, and needs at least " + STRONG_CHARACTERS);
         }
         boolean repeats = secret.chars().distinct().count() < STRONG_DIFFERENT_CHARACTERS
@@ -65,6 +67,12 @@ public final class Secrets {
         } else if (!value.isEmpty()) {
             throw new IllegalArgumentException(name + " and " + name + "_FILE are both set. Set one of them");
         }
+        if (!new File(file).exists()) {
+            // The value may be the secret itself, so the message does not repeat it.
+            throw new IllegalArgumentException(
+                    name + "_FILE names no file that this user can find. It takes a path, and " + name
+                            + " takes the value itself");
+        }
         String setting = name + "_FILE=" + file + ": ";
         try {
             Path path = Path.of(file);
@@ -74,14 +82,13 @@ public final class Secrets {
                     .filter(line -> !line.isEmpty())
                     .collect(Collectors.joining(","));
             if (isOpenToOthers(path)) {
-                throw new IllegalArgumentException(
-                        setting + "other users have access to this file. Run: chmod 600 " + file);
+                throw new IllegalArgumentException(setting + "other users have access to this file. Run: chmod 600 "
+                        + file + ". A mounted secret of root may also have the mode 440");
             } else if (content.isEmpty()) {
                 throw new IllegalArgumentException(setting + "the file is empty");
             }
             return content;
-        } catch (NoSuchFileException missing) {
-            throw new IllegalArgumentException(setting + "there is no such file", missing);
+
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
                     setting + "user " + System.getProperty("user.name") + " cannot read this file as text ("
@@ -90,10 +97,14 @@ public final class Secrets {
         }
     }
 
+    /** Root may let a group read, because Kubernetes and systemd hand a secret to another user in that way. PostgreSQL has the same rule. */
     private static boolean isOpenToOthers(Path file) throws IOException {
-        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                && !PosixFilePermissions.toString(Files.getPosixFilePermissions(file))
-                        .endsWith("------");
+        if (!file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            return false;
+        }
+        String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+        boolean ofRoot = Files.getAttribute(file, "unix:uid").equals(0);
+        return !(mode.endsWith("------") || (ofRoot && mode.endsWith("r-----")));
     }
 
     private static String base32(byte[] bytes) {

@@ -44,7 +44,7 @@ public record StoredKey(AccessKey key, String secret) {
     public static void checkId(String id) throws InvalidRequestException {
         if (!isId(id)) {
             throw new InvalidRequestException("the id of an access key has 3 to 64 letters, digits, dots or hyphens, "
-                    + "and is not root, admin or anonymous");
+                    + "and is not root, admin or anonymous. It is the middle part of kfs_<id>_<secret>");
         }
     }
 

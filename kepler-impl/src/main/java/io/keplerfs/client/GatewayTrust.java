@@ -32,7 +32,9 @@ final class GatewayTrust {
                     (host, session) -> byName.verify(host, session) || isListed(session, authorities));
         } catch (IOException | GeneralSecurityException unusable) {
             throw new IllegalArgumentException(
-                    unusable.getMessage() + ". Check KEPLER_CA_FILE (Credentials.trusting)", unusable);
+                    unusable.getMessage()
+                            + ". Check KEPLER_CA_FILE (Credentials.trusting), or HTTP_TLS_CERT if that is not set",
+                    unusable);
         }
     }
 
@@ -47,9 +49,12 @@ final class GatewayTrust {
     /** Says why a connection failed, and what to do if TLS is the reason. */
     static String explain(IOException failure) {
         String message = String.valueOf(failure.getMessage());
+        if (message.contains("unrecognized SSL message")) {
+            return "it speaks no TLS. Begin the address with http://";
+        }
         return failure instanceof SSLHandshakeException && failure.getCause() instanceof CertificateException
                 ? "its certificate is not trusted (" + message
-                        + "). Name the file of a private authority in KEPLER_CA_FILE (Credentials.trusting)"
+                        + "). Name the file of a private authority in KEPLER_CA_FILE. Code that passes its own Credentials needs Credentials.trusting"
                 : message;
     }
 }

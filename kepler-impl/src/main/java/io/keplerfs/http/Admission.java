@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 
 /**
  * Decides whether a request may be served, before its body is read. Thread-safe, and never blocks.
@@ -63,7 +64,8 @@ final class Admission {
                     : target.endpoint().permission(method).orElseThrow();
             boolean isLink = target.endpoint() == Endpoint.FILE
                     && needed == Permission.READ
-                    && target.query().text(SIGNATURE).isPresent();
+                    && Stream.of("by", SIGNATURE)
+                            .anyMatch(name -> target.query().text(name).isPresent());
             return isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
         } catch (RefusedRequestException refused) {
             return CompletableFuture.completedFuture(Optional.of(refused.problem()));
@@ -112,14 +114,14 @@ final class Admission {
                 new RequestTarget(target.endpoint(), target.bucket(), target.key(), new QueryParameters(Map.of()));
         return decide(link.by(), () -> {
             Optional<Caller> maker = authenticator
-                    .maker(link, query.text(SIGNATURE).orElseThrow())
+                    .maker(link, query.text(SIGNATURE).orElse(""))
                     .filter(caller -> caller.rights().allows(Right.READ, link.bucket()));
             exchange.caller = maker.orElse(Caller.STRANGER);
             exchange.link = maker.isPresent() ? link : null;
             return maker.isPresent()
                     ? Optional.empty()
-                    : Optional.of(
-                            Problem.forbidden("this link has expired, was revoked or was changed. Ask for a new one"));
+                    : Optional.of(Problem.forbidden(
+                            "this link is incomplete, has expired, was revoked or was changed. Ask for a new one"));
         });
     }
 
@@ -162,7 +164,7 @@ final class Admission {
         if (file.isEmpty()) {
             return Problem.unauthorized(
                     exchange.headers().contains(HttpHeaderNames.AUTHORIZATION)
-                            ? "the key is wrong, expired, disabled or removed. A key has the form kfs_<id>_<secret>"
+                            ? "the key is wrong, expired, disabled or removed. Send 'Authorization: Bearer kfs_<id>_<secret>'"
                             : "this call needs a key. Send 'Authorization: Bearer kfs_<id>_<secret>'. An operator makes keys with 'kepler access new'");
         }
         String needs = "this call needs the operator's key, which is on the node's machine in ";

@@ -75,6 +75,9 @@ public final class ViewProposer {
     private long nextMembersSinceNanos;
     private boolean deciding;
 
+    /** Without a quorum it is repeated twice a second, and logged once. */
+    private @Nullable View lastProposal;
+
     public ViewProposer(
             Loop loop,
             Rpc rpc,
@@ -193,7 +196,10 @@ public final class ViewProposer {
 
     private void propose(View current, View proposal) {
         deciding = true;
-        log.info("proposing {}", proposal);
+        if (!proposal.equals(lastProposal)) {
+            log.info("proposing {}", proposal);
+        }
+        lastProposal = proposal;
         if (plantedBug == PlantedViewBug.MINORITY_DECIDES) {
             deciding = false;
             adopt(current, proposal);

@@ -57,6 +57,7 @@ class SignedLinksTest {
             for (String forged : List.of(
                     link.replace("/file?", "/other?"),
                     link.replace("/box/", "/bag/"),
+                    link.replaceAll("&.*", ""),
                     link.replace("expires=", "expires=1"),
                     link.replace(maker.key().id(), "root"),
                     link.replaceAll("signature=.*", "signature="))) {

@@ -7,6 +7,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -100,6 +101,9 @@ public final class AccessCommand extends ClientCommand {
     void check() {
         boolean hasOptions = !options(Rights.NONE).equals(AccessKeyOptions.unchanged());
         require(ACTIONS.contains(action), "is no action. Allowed are " + String.join(", ", ACTIONS));
+        require(
+                expires.map(AccessCommand::end).orElse(AccessKeyOptions.NEVER).isAfter(Instant.now()),
+                "needs a time in the future for --expires");
         require(!(enable && disable), "takes --enable or --disable, not both");
         switch (action) {
             case "list" -> require(subject.isEmpty() && !hasOptions, "takes no key and no rights");
@@ -123,6 +127,7 @@ public final class AccessCommand extends ClientCommand {
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         AccessKeys keys = ClusterAdmin.of(cluster).accessKeys();
+        boolean open = NodeMaintenance.of(cluster).keys().list().isEmpty();
         switch (action) {
             case "new" -> showSecret(keys.create(options(Rights.NONE)), output);
             case "import" ->
@@ -136,6 +141,9 @@ public final class AccessCommand extends ClientCommand {
                         () -> BucketsCommand.named("removed", subject));
             }
             default -> show(keys.list(), output);
+        }
+        if (open) {
+            output.note("This cluster has no secret, so every caller may read and write without a key.");
         }
         return ExitCode.OK;
     }

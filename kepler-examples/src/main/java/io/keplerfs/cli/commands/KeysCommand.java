@@ -77,7 +77,7 @@ public final class KeysCommand extends ClientCommand {
                                     + "' is no fingerprint. Take the eight hexadecimal digits from 'kepler keys list'"
                             : "'kepler keys " + action
                                     + "' takes no argument. A secret is not given on the command line, where other "
-                                    + "users see it");
+                                    + "users see it. Keys of clients come from 'kepler access new NAME'");
         }
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.cli.daemon;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -9,6 +10,7 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Table;
+import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.NodeAddress;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +20,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -118,7 +121,7 @@ public final class NodeCommand implements Callable<Integer> {
             closeAtShutdown(node, settings.stopDelay(), stopped, output);
             Path data = settings.options().dataDirectory().toAbsolutePath().normalize();
             if (output.json() || !output.quiet()) {
-                output.result(() -> greeting(node, data), () -> started(node, data));
+                output.result(() -> greeting(node, data, settings.options()), () -> started(node, data));
             }
             if (exitWithStandardInput) {
                 stopAtEndOf(environment.in(), stopped);
@@ -175,7 +178,7 @@ public final class NodeCommand implements Callable<Integer> {
         watcher.start();
     }
 
-    private static String greeting(KeplerNode node, Path data) {
+    private static String greeting(KeplerNode node, Path data, KeplerOptions options) {
         NodeAddress address = node.address();
         String url = node.httpUri().map(URI::toString).orElse("(off)");
         return String.join(
@@ -186,9 +189,19 @@ public final class NodeCommand implements Callable<Integer> {
                         + address.host() + ":" + address.gossipPort(),
                 "  transfer  " + address.host() + ":" + address.transferPort(),
                 "  data      " + data,
+                "  access    " + access(options),
                 "Store a file:  kepler put FILE my-bucket/ --create-bucket --url " + url,
                 "Show status:   kepler status --url " + url,
                 "Stop:          Ctrl-C, or kill " + ProcessHandle.current().pid());
+    }
+
+    private static String access(KeplerOptions options) {
+        if (options.httpAccess().auth().equals(Optional.of(HttpAccess.Auth.OPEN))) {
+            return "open to every caller, as HTTP_AUTH says";
+        }
+        return options.clusterSecret().isPresent()
+                ? "callers need a key"
+                : "open to every caller, until the cluster has a CLUSTER_SECRET";
     }
 
     private static JsonObject started(KeplerNode node, Path data) {

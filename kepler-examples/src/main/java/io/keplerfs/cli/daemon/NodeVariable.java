@@ -231,9 +231,14 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
     /** Reads the variable, or the file that {@code NAME_FILE} names. Settings of TLS name a file under either name. */
     String read(Map<String, String> environment) {
         String file = environment.getOrDefault(name + "_FILE", "");
-        return name.contains("_TLS_") && environment.getOrDefault(name, "").isEmpty()
-                ? file
-                : Secrets.read(environment, name);
+        String value =
+                name.contains("_TLS_") && environment.getOrDefault(name, "").isEmpty()
+                        ? file
+                        : Secrets.read(environment, name);
+        if (name.contains("_TLS_") && value.contains("-----BEGIN")) {
+            throw new IllegalArgumentException(name + " takes the path of a PEM file, not its content");
+        }
+        return value;
     }
 
     boolean isSecret() {

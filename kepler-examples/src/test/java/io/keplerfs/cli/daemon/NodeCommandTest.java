@@ -80,7 +80,13 @@ class NodeCommandTest {
 
         assertThat(result.exitCode()).isZero();
         assertThat(result.out())
-                .contains("node-a", "http://127.0.0.1:3001", "SEEDS=127.0.0.1:4000", "data/node-a", "Ctrl-C");
+                .contains(
+                        "node-a",
+                        "http://127.0.0.1:3001",
+                        "SEEDS=127.0.0.1:4000",
+                        "data/node-a",
+                        "Ctrl-C",
+                        "open to every caller");
         assertThat(result.err()).contains("ready");
         assertThat(terminal.nodes()).singleElement().matches(FakeNode::isClosed);
     }
@@ -109,5 +115,14 @@ class NodeCommandTest {
 
         assertThat(result.exitCode()).isZero();
         assertThat(result.err()).contains("not ready yet: 1 of 3 owners reachable");
+    }
+
+    @Test
+    void aPrivateKeyInPlaceOfItsPathIsNotPrinted() {
+        Result result = terminal.with("HTTP_TLS_CERT", "cert.pem")
+                .with("HTTP_TLS_KEY", "-----BEGIN PRIVATE KEY-----\nMIGH")
+                .run("node", "--print-config");
+
+        assertThat(result.out() + result.err()).contains("not its content").doesNotContain("MIGH");
     }
 }
