@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Signer links, AsyncCalls calls)
         implements AccessKeys, Waiting.Direct<AccessKeys> {
     /** Reserved bucket with one register per key. It has one shard. */
-    private static final String KEYS = "$keys";
+    static final String KEYS = "$keys";
 
     /** Every node keeps all keys in memory. Creations at the same moment can exceed this by a few. */
     private static final int MAX_KEYS = 10_000;

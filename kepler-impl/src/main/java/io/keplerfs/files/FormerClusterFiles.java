@@ -126,7 +126,7 @@ final class FormerClusterFiles {
         // Later writes through this node must not look as if they came from the former cluster.
         page.rows().forEach(row -> clock.observe(row.accepted().time()));
         return beganMillis(page.cluster())
-                .thenCompose(began -> copyRecords(page)
+                .thenCompose(began -> copyRecords(page, began)
                         .thenCompose(copied -> node.store().<Void>write(tables -> {
                             page.rows().stream()
                                     .filter(row -> !isRecord(row.key()))
@@ -160,17 +160,38 @@ final class FormerClusterFiles {
                 .thenApply(value -> new WireReader(value.payload()).int64());
     }
 
-    /** Copies buckets, conflicts and the like, unless this cluster has or had the same record. */
-    private CompletableFuture<Void> copyRecords(Page page) {
+    private CompletableFuture<Void> copyRecords(Page page, long beganMillis) {
         return CompletableFuture.allOf(page.rows().stream()
                 .filter(row -> isRecord(row.key()))
-                .map(row -> new Copied(row.key(), RegisterValue.decode(row.value())))
-                .filter(record -> !record.value().absent())
-                .map(record -> writeIfNew(record.key(), record.value().payload()))
+                .map(row -> copyRecord(row.key(), RegisterValue.decode(row.value()), beganMillis))
                 .toArray(CompletableFuture[]::new));
     }
 
-    private record Copied(RegisterKey key, RegisterValue value) {}
+    /** Copies a bucket, a conflict or the like, unless this cluster has or had the same record. */
+    private CompletableFuture<?> copyRecord(RegisterKey key, RegisterValue value, long beganMillis) {
+        if (key.bucket().equals(EmbeddedAccessKeys.KEYS) && !value.isNone()) {
+            return copyAccessKey(key, value, FastWriteAgeCheck.mayHideDelete(node, beganMillis));
+        }
+        return value.absent() ? CompletableFuture.completedFuture(null) : writeIfNew(key, value.payload());
+    }
+
+    /**
+     * The later change of an access key wins, also a removal, so that a merge undoes no revocation. The copy keeps its id,
+     * which has its time.
+     */
+    private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
+        Change change = current -> (current.isNone() ? !mayHideRemoval : isLater(value, current))
+                ? new Change.Write(value.payload(), value.absent(), 0, value.ancestors())
+                : (Change.Decision) new Change.Keep();
+        return committer.repeat(key, value.id(), change, TIMEOUT);
+    }
+
+    private static boolean isLater(RegisterValue one, RegisterValue other) {
+        return !other.descendsFrom(one.id())
+                && (one.descendsFrom(other.id())
+                        || one.id().notBeforeMillis().orElse(0)
+                                > other.id().notBeforeMillis().orElse(0));
+    }
 
     private static boolean isRecord(RegisterKey key) {
         return key.bucket().startsWith("$");

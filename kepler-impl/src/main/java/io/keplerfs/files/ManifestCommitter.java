@@ -59,6 +59,13 @@ final class ManifestCommitter {
                 .thenCompose(outcome -> finish(key, version, outcome));
     }
 
+    /** Commits a write that any number of nodes may have committed before, however long ago. The change must recognise that. */
+    CompletableFuture<ChangeResult.Done> repeat(RegisterKey key, VersionId version, Change change, Duration timeout) {
+        return node.registers()
+                .repeat(key, version, change, BallotWindow.ANY, timeout)
+                .thenCompose(outcome -> finish(key, version, outcome));
+    }
+
     private CompletableFuture<ChangeResult.Done> finish(RegisterKey key, VersionId version, ChangeResult outcome) {
         if (outcome instanceof ChangeResult.Done done) {
             return hintMissing(key, done)

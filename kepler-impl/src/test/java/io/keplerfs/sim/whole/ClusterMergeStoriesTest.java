@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.spi.Reference;
@@ -52,6 +54,37 @@ class ClusterMergeStoriesTest {
             assertThat(apart.read(node, "in both")).isEqualTo("of the large cluster");
             assertThat(apart.conflicts(node)).isEmpty();
         }
+    }
+
+    @Test
+    void aMergeUndoesNoRevocationOfAnAccessKey() {
+        ClustersApart apart = new ClustersApart(1, List.of(4, 3));
+        List<WholeNode> small = apart.clusters.get(1);
+        AccessKeys here =
+                ClusterAdmin.of(apart.clusters.get(0).get(0).cluster()).accessKeys();
+        AccessKeys there = ClusterAdmin.of(small.get(0).cluster()).accessKeys();
+        String secret = "0123456789abcdef";
+        for (String id : List.of("removed", "disabled")) {
+            apart.await(here.importKeyAsync(id, secret, AccessKeyOptions.unchanged()));
+        }
+        for (String id : List.of("kept", "removed", "disabled")) {
+            apart.await(there.importKeyAsync(id, secret, AccessKeyOptions.unchanged()));
+        }
+        apart.pass(Duration.ofSeconds(1));
+        WholeNode absent = small.get(2);
+        absent.crash();
+        apart.await(there.removeAsync("removed"));
+        apart.await(there.changeAsync("disabled", AccessKeyOptions.unchanged().withDisabled(true)));
+
+        apart.meet();
+        apart.awaitOne(apart.nodes.stream().filter(node -> node != absent).toList());
+
+        absent.start();
+        apart.awaitOne(apart.nodes);
+
+        assertThat(apart.await(here.listAsync()))
+                .map(key -> key.id() + " " + key.disabled())
+                .containsExactly("disabled true", "kept false");
     }
 
     @Test
