@@ -58,10 +58,16 @@ record ClusterSecretsRecord(List<String> added, List<String> configured, String 
                         .filter(secret -> !replaced && !secrets.contains(secret))
                         .toList(),
                 now,
-                newFirst ? "" : primary,
+                newFirst && !wasAddedBeforePrimary(now.get(0)) ? "" : primary,
                 removed.stream()
                         .filter(fingerprint -> now.contains(fingerprint) && configured.contains(fingerprint))
                         .toList());
+    }
+
+    /** Whether a configuration with this secret only catches up with an earlier change at run time. */
+    private boolean wasAddedBeforePrimary(String fingerprint) {
+        List<String> order = added.stream().map(Keyring::fingerprint).toList();
+        return order.contains(fingerprint) && order.indexOf(fingerprint) < order.indexOf(primary);
     }
 
     /** All secrets this node accepts, by fingerprint, the primary first. */

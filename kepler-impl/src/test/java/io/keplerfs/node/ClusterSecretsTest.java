@@ -170,4 +170,14 @@ class ClusterSecretsTest {
         assertThatThrownBy(this::startWith).as("second try").hasMessageContaining("HTTP_AUTH=open");
         assertThat(ClusterSecrets.open(store, List.of(), true).ring()).isEqualTo(Keyring.NONE);
     }
+
+    @Test
+    void aRestartDuringTheSecondRotationKeepsTheChosenSecret() throws Exception {
+        ClusterSecrets keys = startWith(OLD);
+        keys.add(NEW);
+        keys.add(OTHER);
+        keys.use(fingerprint(OTHER));
+
+        assertThat(startWith(NEW).ring()).isEqualTo(new Keyring(List.of(OTHER, NEW)));
+    }
 }
