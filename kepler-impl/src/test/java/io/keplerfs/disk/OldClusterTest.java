@@ -185,12 +185,17 @@ class OldClusterTest {
             try (Stream<Path> all = Files.walk(parent.resolve("data").resolve(node.label()))) {
                 assertThat(all.toList())
                         .hasSizeGreaterThan(20)
-                        .allSatisfy(
-                                path -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
-                                        .as("%s", path)
-                                        .isEqualTo(Files.isDirectory(path) ? "rwx------" : "rw-------"));
+                        .allSatisfy(path -> assertThat(
+                                        PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                                .as("%s", path)
+                                .isEqualTo(Files.isDirectory(path) || isDriver(path) ? "rwx------" : "rw-------"));
             }
         }
+    }
+
+    /** The first node of a JVM unpacks the native library of SQLite, which is executable. */
+    private static boolean isDriver(Path path) {
+        return path.toString().endsWith(System.mapLibraryName("sqlitejdbc"));
     }
 
     @Test
