@@ -151,6 +151,7 @@ final class MetadataDatabase {
             disk.createDirectory(directory.manifests());
             disk.forceDirectory(directory.root());
         }
+        tables.pendingWrites().restoreDamaged(directory.manifests());
         boolean unknown = sequence.isEmpty()
                 && (!tables.registers().isEmpty()
                         || !tables.pendingWrites().all(null).isEmpty());

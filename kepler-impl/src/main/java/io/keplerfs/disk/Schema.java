@@ -196,8 +196,8 @@ final class Schema {
     /** Adds {@link RegisterChecksum}. A register gets one when it is written. */
     private static final List<String> CHECKSUMS = List.of("ALTER TABLE files ADD COLUMN checksum BLOB");
 
-    /** Changes no table. It keeps out earlier releases, which cannot read manifests with a hash of inline content. */
-    private static final List<String> INLINE_HASHES = List.of();
+    /** Adds a checksum to pending writes. The step also keeps out releases that cannot read the hash of inline content. */
+    private static final List<String> PENDING_CHECKSUMS = List.of("ALTER TABLE intents ADD COLUMN checksum BLOB");
 
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
@@ -211,7 +211,7 @@ final class Schema {
             UNREFERENCED_QUARANTINE,
             LIVE_REFERENCES,
             CHECKSUMS,
-            INLINE_HASHES);
+            PENDING_CHECKSUMS);
 
     private Schema() {}
 

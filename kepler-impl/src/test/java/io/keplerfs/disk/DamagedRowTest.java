@@ -12,6 +12,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
+import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
@@ -215,5 +216,27 @@ class DamagedRowTest {
         assertThat(digests(id)).allMatch(Digest::isZero);
         OptionalLong unreferenced = done(store.read(tables -> tables.unreferencedSince(id)));
         assertThat(unreferenced).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"value = x'03'", "ballot_time = 12", "key = 'cau'"})
+    void aDamagedFastWriteIsHeldBackAndRestoredAtTheNextStart(String change) throws IOException {
+        Ballot ballot = new Ballot(8, new NodeId(new UUID(1, 2)));
+        PendingWriteRow write = new PendingWriteRow(KEY, new VersionId(new UUID(1, 1)), ballot, new byte[] {2});
+        done(store.write(tables -> {
+            tables.putPendingWrite(write);
+            return true;
+        }));
+
+        damage("UPDATE intents SET " + change);
+        assertThat(pendingWrites()).isEmpty();
+
+        close();
+        open();
+        assertThat(pendingWrites()).singleElement().usingRecursiveComparison().isEqualTo(write);
+    }
+
+    private List<PendingWriteRow> pendingWrites() {
+        return done(store.read(tables -> tables.pendingWrites(KEY.bucket())));
     }
 }
