@@ -27,6 +27,10 @@ final class RequestValidator {
                     "the request has " + hosts + " Host headers. HTTP/1.1 needs exactly one");
         }
         checkTransferCoding(head);
+        if (head.headers().contains("Sec-WebSocket-Key1")) {
+            // Netty would take the next 8 bytes as a body, and a proxy would not.
+            throw RefusedRequestException.invalid("Sec-WebSocket-Key1 is not supported");
+        }
         String expected = head.headers().get(HttpHeaderNames.EXPECT);
         if (expected != null && !expected.trim().equalsIgnoreCase("100-continue")) {
             throw new RefusedRequestException(new Problem(

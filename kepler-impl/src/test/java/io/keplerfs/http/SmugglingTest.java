@@ -70,6 +70,12 @@ class SmugglingTest {
         assertRefused(request);
     }
 
+    @Test
+    void theBodyOfAnEarlyWebSocketDraftIsRefused() throws IOException {
+        assertRefused(
+                "GET /health/live HTTP/1.1\r\nHost: x\r\nSec-WebSocket-Key1: a\r\nSec-WebSocket-Key2: b\r\n\r\n12345678");
+    }
+
     private void assertRefused(String request) throws IOException {
         try (Raw raw = http.raw()) {
             raw.say(request + HIDDEN).socket().shutdownOutput();
