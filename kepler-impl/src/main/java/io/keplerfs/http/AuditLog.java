@@ -1,6 +1,9 @@
 package io.keplerfs.http;
 
 import com.google.common.base.Ascii;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.gson.JsonObject;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.access.Caller;
@@ -34,11 +37,9 @@ final class AuditLog {
 
     private final GatewayOptions options;
 
-    /** Separate limits, so that a flood of strangers hides no holder of a key. */
-    private final Limit strangers = new Limit();
-
-    private final Limit keyHolders = new Limit();
-    private final Limit links = new Limit();
+    /** By kind of line and id of the key, so that no caller hides another. Strangers share the empty id. */
+    private final LoadingCache<String, Limit> limits =
+            CacheBuilder.newBuilder().maximumSize(20_000).build(CacheLoader.from(Limit::new));
 
     AuditLog(GatewayOptions options) {
         this.options = options;
@@ -47,9 +48,9 @@ final class AuditLog {
     /** @param outcome status code, or {@link GatewayMetrics#ABORTED} */
     void record(Exchange exchange, String outcome) {
         if (REFUSED.contains(outcome) || triesWrongKey(exchange)) {
-            writeWithin(exchange.caller.hasKey() ? keyHolders : strangers, exchange, outcome);
+            writeLimited("refusal", exchange, outcome);
         } else if (exchange.endpoint() == Endpoint.LINKS && outcome.equals("201")) {
-            writeWithin(links, exchange, outcome);
+            writeLimited("link", exchange, outcome);
         } else if (exchange.admitted && isWanted(exchange)) {
             write(exchange, outcome, 0);
         }
@@ -72,9 +73,11 @@ final class AuditLog {
         };
     }
 
-    private void writeWithin(Limit limit, Exchange exchange, String outcome) {
+    private void writeLimited(String kind, Exchange exchange, String outcome) {
         long second = TimeUnit.NANOSECONDS.toSeconds(options.nanoClock().getAsLong());
-        limit.take(second).ifPresent(leftOut -> write(exchange, outcome, leftOut));
+        limits.getUnchecked(kind + " " + exchange.caller.id())
+                .take(second)
+                .ifPresent(leftOut -> write(exchange, outcome, leftOut));
     }
 
     private void write(Exchange exchange, String outcome, long leftOut) {

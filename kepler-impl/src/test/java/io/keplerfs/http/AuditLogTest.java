@@ -139,4 +139,19 @@ class AuditLogTest {
 
         assertThat(lines()).singleElement().asString().contains("\"operate\":true");
     }
+
+    @Test
+    void theLinksOfOneKeyHideNoneOfAnother() throws Exception {
+        String link = "{\"bucket\":\"box\",\"key\":\"file\"}";
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            Credentials noisy = cluster.key(Right.READ, "box").credentials();
+            for (int i = 1; i <= 150; i++) {
+                cluster.send("POST", cluster.url(0) + "/v1/links", i % 30 == 0 ? ROOT : noisy, link);
+            }
+        }
+
+        assertThat(lines())
+                .filteredOn(line -> line.get("keyId").getAsString().equals("root"))
+                .hasSize(5);
+    }
 }
