@@ -28,7 +28,12 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
         HttpConnection connection = new HttpConnection(gateway, dispatcher);
         channel.config().setRecvByteBufAllocator(new ReadSize(connection));
         channel.pipeline().addLast(new ByteMeter(gateway.metrics, connection));
-        gateway.options.tls().ifPresent(tls -> channel.pipeline().addLast(new HttpsHandler(tls.get())));
+        gateway.options.tls().ifPresent(tls -> {
+            HandshakeSteps steps = new HandshakeSteps(
+                    gateway.handshakes, channel.remoteAddress().getHostString());
+            HttpsHandler https = new HttpsHandler(tls.get(), steps);
+            channel.pipeline().addLast(steps, https, https.contentMeter());
+        });
         // HttpServerCodec would pair each response with the oldest request, and a 100 Continue makes it lose count.
         channel.pipeline().addLast(connection.decoder(), new HttpResponseEncoder(), connection);
     }

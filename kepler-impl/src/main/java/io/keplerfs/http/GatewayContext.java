@@ -17,6 +17,8 @@ final class GatewayContext {
     /** For downloads, which no client blocks. */
     final WorkerPool readers;
 
+    final WorkerPool handshakers;
+    final HandshakeQueue handshakes;
     final ConnectionBudget budget;
     final GatewayMetrics metrics = new GatewayMetrics();
     final ExceptionMapper exceptions;
@@ -38,6 +40,9 @@ final class GatewayContext {
         GatewayLimits limits = options.limits();
         this.workers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());
         this.readers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());
+        int half = Math.max(1, limits.ioThreads() / 2);
+        this.handshakers = new WorkerPool(half, 0, options.threads());
+        this.handshakes = new HandshakeQueue(handshakers::goOn, half);
         this.budget = new ConnectionBudget(limits.memoryBytes(), limits.connections(), options.nanoClock());
         this.exceptions = new ExceptionMapper(options.label(), nanoTime());
         this.browsers = new BrowserGuard(options.access());

@@ -140,6 +140,7 @@ public final class HttpGateway implements AutoCloseable {
         connections.close().awaitUninterruptibly(THREAD_END.toMillis());
         context.workers.stop(THREAD_END);
         context.readers.stop(THREAD_END);
+        context.handshakers.stop(THREAD_END);
         stop(loops);
         log.info("node {} no longer serves HTTP on port {}", context.options.label(), port);
     }

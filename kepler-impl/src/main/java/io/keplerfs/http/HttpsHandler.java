@@ -2,11 +2,14 @@ package io.keplerfs.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -20,10 +23,29 @@ final class HttpsHandler extends SslHandler {
 
     private static final byte HANDSHAKE_RECORD = 0x16;
 
-    private boolean begun;
+    /** Bytes of records without content that a client may send after the handshake. An update of keys has 27, and is costly. */
+    private static final int CONTROL_BYTES = 512;
 
-    HttpsHandler(SSLContext context) {
-        super(newEngine(context));
+    /** Each so many bytes of content allow one more. */
+    private static final int CONTENT_PER_CONTROL_BYTE = 4096;
+
+    private boolean begun;
+    private long contentBytes;
+    private long controlBytes;
+
+    HttpsHandler(SSLContext context, Executor handshakeSteps) {
+        super(newEngine(context), handshakeSteps);
+    }
+
+    /** The handler that must follow this one. */
+    ChannelHandler contentMeter() {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                contentBytes += ((ByteBuf) message).readableBytes();
+                ctx.fireChannelRead(message);
+            }
+        };
     }
 
     private static SSLEngine newEngine(SSLContext context) {
@@ -49,11 +71,31 @@ final class HttpsHandler extends SslHandler {
         }
         begun = true;
         try {
-            super.decode(ctx, in, out);
+            if (handshakeFuture().isSuccess()) {
+                decodeLaterRecord(ctx, in, out);
+            } else {
+                super.decode(ctx, in, out);
+            }
         } catch (SSLException | RuntimeException failed) {
             log.debug("TLS of {} failed: {}", ctx.channel(), failed.toString());
             in.skipBytes(in.readableBytes());
             ctx.close();
+        }
+    }
+
+    /** With the engine of the JDK, Netty decodes one whole record per call, or nothing. */
+    private void decodeLaterRecord(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) throws SSLException {
+        if (in.getByte(in.readerIndex()) == HANDSHAKE_RECORD) {
+            throw new SSLException("the client wants to renegotiate");
+        }
+        long contentBefore = contentBytes;
+        int unread = in.readableBytes();
+        super.decode(ctx, in, out);
+        if (contentBytes == contentBefore) {
+            controlBytes += unread - in.readableBytes();
+        }
+        if (controlBytes > CONTROL_BYTES + contentBytes / CONTENT_PER_CONTROL_BYTE) {
+            throw new SSLException("too many records have no content");
         }
     }
 

@@ -9,18 +9,25 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.TlsFiles;
+import io.keplerfs.tls.Authorities;
 import io.keplerfs.tls.OpenSsl;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.Random;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The Java client at a gateway with TLS. */
 class HttpsTest {
@@ -83,6 +90,37 @@ class HttpsTest {
                 .untilAsserted(() -> call(url, Credentials.NONE.trusting(next.certificate())));
         assertThatThrownBy(() -> call(url, Credentials.NONE.trusting(openssl.authority())))
                 .hasMessageContaining("elsewhere.example");
+    }
+
+    /** A further handshake is a renegotiation in TLS 1.2, and an update of keys in TLS 1.3. */
+    @ParameterizedTest
+    @CsvSource({"TLSv1.2, 0, 1", "TLSv1.3, 3, 100"})
+    void aClientThatKeepsRenewingItsKeysIsClosed(String protocol, int allowed, int tooMany) throws Exception {
+        SSLContext context = SSLContext.getInstance(protocol);
+        context.init(
+                null,
+                new TrustManager[] {Authorities.ofJvmAnd(openssl.authority()).trustManager()},
+                null);
+        try (SSLSocket socket = (SSLSocket) context.getSocketFactory()
+                .createSocket("127.0.0.1", node.address().httpPort())) {
+            socket.startHandshake();
+
+            assertThat(isServedAfterRenewals(socket, allowed)).isTrue();
+            assertThat(isServedAfterRenewals(socket, tooMany)).isFalse();
+        }
+    }
+
+    private static boolean isServedAfterRenewals(SSLSocket socket, int renewals) {
+        try {
+            for (int i = 0; i < renewals; i++) {
+                socket.startHandshake();
+            }
+            socket.getOutputStream()
+                    .write("HEAD /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            return socket.getInputStream().read(new byte[4096]) > 0;
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     /** Swaps a link to the directory of the files, as Kubernetes does. */
