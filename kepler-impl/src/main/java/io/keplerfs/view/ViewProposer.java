@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
@@ -196,7 +197,7 @@ public final class ViewProposer {
 
     private void propose(View current, View proposal) {
         deciding = true;
-        if (!proposal.equals(lastProposal)) {
+        if (!Objects.equals(proposal, lastProposal)) {
             log.info("proposing {}", proposal);
         }
         lastProposal = proposal;
