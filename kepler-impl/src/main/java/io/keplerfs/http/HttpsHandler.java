@@ -1,10 +1,12 @@
 package io.keplerfs.http;
 
+import io.keplerfs.fatal.OutOfMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -77,10 +79,25 @@ final class HttpsHandler extends SslHandler {
                 super.decode(ctx, in, out);
             }
         } catch (SSLException | RuntimeException failed) {
-            log.debug("TLS of {} failed: {}", ctx.channel(), failed.toString());
             in.skipBytes(in.readableBytes());
-            ctx.close();
+            closeQuietly(ctx, failed);
         }
+    }
+
+    /** A step of the handshake that has failed on another thread arrives here. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) throws Exception {
+        if (cause instanceof DecoderException) {
+            closeQuietly(ctx, cause);
+        } else {
+            super.exceptionCaught(ctx, cause);
+        }
+    }
+
+    private static void closeQuietly(ChannelHandlerContext ctx, Throwable failure) {
+        OutOfMemory.reportIfCauseOf(failure);
+        log.debug("TLS of {} failed: {}", ctx.channel(), failure.toString());
+        ctx.close();
     }
 
     /** With the engine of the JDK, Netty decodes one whole record per call, or nothing. */
