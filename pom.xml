@@ -35,6 +35,9 @@
     <logback.version>1.6.0</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.1</progressbar.version>
+    <preact.version>10.27.2</preact.version>
+    <htm.version>3.1.1</htm.version>
+    <axe.version>4.11.0</axe.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <junit.version>5.14.1</junit.version>
@@ -76,6 +79,8 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
+      <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>${mockito.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>

@@ -19,6 +19,14 @@
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <!-- kepler-impl contains files of these two, so the list of libraries must name them. -->
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><scope>runtime</scope></dependency>
+    <dependency>
+      <!-- Browser tests need only its axe.min.js. -->
+      <groupId>com.deque.html.axe-core</groupId><artifactId>selenium</artifactId><version>${axe.version}</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 
   <build>
@@ -57,6 +65,9 @@
               <outputFile>${project.build.directory}/kepler.jar</outputFile>
               <shadedArtifactAttached>false</shadedArtifactAttached>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <artifactSet>
+                <excludes><exclude>org.webjars.npm:preact</exclude><exclude>org.mvnpm:htm</exclude></excludes>
+              </artifactSet>
               <filters>
                 <filter>
                   <!-- The same text as in guava.jar. -->

@@ -20,6 +20,8 @@
     <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><scope>provided</scope></dependency>
 
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>mockwebserver3</artifactId><scope>test</scope></dependency>
@@ -29,7 +31,37 @@
 
   <build>
     <plugins>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId></plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Copies the libraries of the browser page into this jar, because theirs are no Java modules.
+                 Then lists the files of the page, because a class loader cannot. -->
+            <id>page</id>
+            <phase>process-resources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="page" location="${project.build.outputDirectory}/kepler-page"/>
+                <unzip src="${org.webjars.npm:preact:jar}" dest="${page}/vendor/preact">
+                  <patternset includes="**/preact.module.js,**/hooks.module.js,**/${preact.version}/LICENSE"/>
+                  <flattenmapper/>
+                </unzip>
+                <unzip src="${org.mvnpm:htm:jar}" dest="${page}/vendor/htm">
+                  <patternset includes="**/htm.module.js,**/LICENSE"/>
+                  <flattenmapper/>
+                </unzip>
+                <pathconvert property="assets" pathsep=" " dirsep="/">
+                  <sort><fileset dir="${page}" excludes="index.html,assets.txt"/></sort>
+                  <map from="${page}${file.separator}" to=""/>
+                </pathconvert>
+                <echo file="${page}/assets.txt" message="${assets}"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -40,9 +41,11 @@ final class BrowserGuard {
         }
         String origin = request.get(HttpHeaderNames.ORIGIN);
         String site = request.get("Sec-Fetch-Site", "none");
-        boolean allowed = origin == null
-                ? site.equals("none") || site.equals("same-origin")
-                : isSame(origin, access.scheme() + "://" + host) || isListed(origin);
+        // Behind a proxy with TLS, only the browser knows that the node's own page is calling.
+        boolean allowed = site.equals("same-origin")
+                || (origin == null
+                        ? site.equals("none")
+                        : isSame(origin, access.scheme() + "://" + host) || isListed(origin));
         if (!allowed) {
             throw new RefusedRequestException(new Problem(
                     HttpResponseStatus.FORBIDDEN,
@@ -72,6 +75,23 @@ final class BrowserGuard {
                         access.settings().origins().stream(),
                         access.members().get().flatMap(this::origins))
                 .anyMatch(listed -> isSame(origin, listed));
+    }
+
+    /**
+     * Origins of the other members, for a page that was loaded from this host. There are none if the host is not a member's
+     * address. Then a proxy is in between, and the addresses of the members may mean other machines to the browser.
+     */
+    Stream<String> fallbackOrigins(String host) {
+        String page = access.scheme() + "://" + host;
+        Predicate<NodeAddress> servedThePage = member -> origins(member).anyMatch(origin -> isSame(page, origin));
+        if (access.members().get().noneMatch(servedThePage)) {
+            return Stream.empty();
+        }
+        return access.fallbacks()
+                .get()
+                .filter(member -> member.httpPort() != 0 && !servedThePage.test(member))
+                .flatMap(member -> origins(member).limit(1))
+                .distinct();
     }
 
     private Stream<String> origins(NodeAddress member) {
@@ -108,7 +128,12 @@ final class BrowserGuard {
     /** Tells the browser which pages may see a response. */
     void addHeaders(Exchange exchange, HttpHeaders response) {
         response.set(RESOURCE_POLICY, exchange.link == null ? "same-origin" : "cross-origin");
-        response.set(HttpHeaderNames.VARY, "Origin");
+        response.add(HttpHeaderNames.VARY, "Origin");
+        if (response.contains(HttpHeaderNames.WWW_AUTHENTICATE)
+                && exchange.headers().contains("X-Requested-With")) {
+            // A script is calling. An offer of basic authentication would open the browser's own password dialog.
+            response.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
+        }
         String origin = exchange.headers().get(HttpHeaderNames.ORIGIN);
         if (origin != null && (exchange.link != null || isListed(origin))) {
             response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, exchange.link == null ? origin : "*")

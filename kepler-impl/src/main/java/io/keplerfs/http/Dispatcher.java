@@ -30,6 +30,7 @@ final class Dispatcher {
     private final ClusterAdmin admin;
     private final FileUpload uploads;
     private final FileDownload downloads;
+    private final PageRoutes browserPage;
     private final MetricsPage metrics;
     private final KeysRoute keys;
     private final AccessRoutes access;
@@ -42,6 +43,7 @@ final class Dispatcher {
         this.admin = ClusterAdmin.of(gateway.cluster);
         this.uploads = new FileUpload(gateway);
         this.downloads = new FileDownload(gateway);
+        this.browserPage = new PageRoutes(gateway);
         this.metrics = new MetricsPage(gateway);
         this.keys = new KeysRoute(gateway);
         this.access = new AccessRoutes(gateway);
@@ -150,7 +152,8 @@ final class Dispatcher {
             case READY -> health(exchange, false, NodeHealth::ready);
             case REDUNDANT -> health(exchange, true, NodeHealth::redundant);
             case METRICS -> metrics.serve(exchange);
-            case INDEX -> exchange.answer(IndexPage.reply(gateway.options, exchange.caller));
+            case INDEX -> exchange.answer(browserPage.index(exchange));
+            case ASSET -> exchange.answer(browserPage.asset(exchange));
             case KEYS, KEY -> keys.serve(exchange, target);
             case SESSION, ACCESS_KEYS, ACCESS_KEY -> access.serve(exchange, target);
             case LINKS, NONE -> throw new AssertionError("answered before it was dispatched: " + exchange);

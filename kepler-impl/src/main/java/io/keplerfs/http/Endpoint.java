@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** The paths of the HTTP API with the methods that each supports, and who may call them. Metrics count requests by them. */
 enum Endpoint {
     INDEX("/", Map.of("GET", PUBLIC)),
+    ASSET("/ui/{path}", Map.of("GET", PUBLIC)),
     LIVE("/health/live", Map.of("GET", PUBLIC)),
     READY("/health/ready", Map.of("GET", PUBLIC)),
     REDUNDANT("/health/redundant", Map.of("GET", PUBLIC)),
@@ -59,9 +60,9 @@ enum Endpoint {
     Endpoint(String template, Map<String, Permission> methods) {
         this.template = template;
         this.methods = ImmutableMap.copyOf(methods);
-        // A key can contain slashes. The group "name" holds the key, or the value of any other placeholder.
+        // A key or path can contain slashes. The group "name" holds the key, or the value of any other placeholder.
         String regex = template.replace("{bucket}", "(?<bucket>[^/]*)")
-                .replace("{key}", "(?<name>.*)")
+                .replaceAll("\\{(key|path)}", "(?<name>.*)")
                 .replaceAll("\\{\\w+}", "(?<name>[^/]*)");
         this.pattern = Pattern.compile(regex.contains("<name>") ? regex : regex + "(?<name>)", Pattern.DOTALL);
     }

@@ -14,10 +14,12 @@ import java.util.stream.Stream;
  * @param scheme {@code http} or {@code https}
  * @param advertisedHost host under which the node is known
  * @param members addresses of all members, read on an event loop
+ * @param fallbacks the same, in the order in which the browser page tries them when this node fails
  */
 public record GatewayAccess(
         HttpAccess settings,
         Authenticator authenticator,
         String scheme,
         String advertisedHost,
-        Supplier<Stream<NodeAddress>> members) {}
+        Supplier<Stream<NodeAddress>> members,
+        Supplier<Stream<NodeAddress>> fallbacks) {}

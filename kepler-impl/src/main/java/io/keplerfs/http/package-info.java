@@ -10,6 +10,7 @@
  *            → Dispatcher → BodyReceiver (CollectedBody, DiscardedBody, or BodyPipe to a worker)
  * operation: Dispatcher → FileUpload, FileDownload, KeysRoute, RepairRoutes, ... → KeplerCluster
  * response:  Exchange.answer → Reply → HttpConnection → HTTP encoder (large files: BodyWriter on a worker)
+ * page:      Dispatcher → PageRoutes → PageAssets (the resources in kepler-page, see docs/page.md)
  * end:       HttpConnection → AuditLog, GatewayMetrics
  * error:     Exchange.fail → ExceptionMapper → Problem → Reply
  * </pre>

@@ -15,6 +15,8 @@ import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.HttpAccess;
+import io.keplerfs.values.MemberState;
+import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.URI;
@@ -22,9 +24,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +65,17 @@ final class NodeAccess implements SignedLink.Signer {
                 authenticator,
                 options.httpTls().isPresent() ? "https" : "http",
                 advertisedHost,
-                () -> membership.members().stream().map(MemberInfo::address));
+                () -> membership.members().stream().map(MemberInfo::address),
+                () -> fallbacks(membership));
+    }
+
+    /** Members of other zones come first, because they are less likely to fail together with this node. */
+    private Stream<NodeAddress> fallbacks(Membership membership) {
+        return membership.members().stream()
+                .filter(member -> member.state() != MemberState.LEFT)
+                .sorted(Comparator.comparing((MemberInfo member) -> member.state() != MemberState.ALIVE)
+                        .thenComparing(member -> member.zone().equals(options.zone())))
+                .map(MemberInfo::address);
     }
 
     /** Called once, when the gateway has its port. */

@@ -93,7 +93,12 @@ final class GatewayFixture implements AutoCloseable {
                 true);
         authenticator.useAdminKey(ADMIN, Path.of("/nowhere/admin.key"));
         return new GatewayAccess(
-                HttpAccess.DEFAULT.withHosts(List.of("x")), authenticator, "http", "127.0.0.1", Stream::empty);
+                HttpAccess.DEFAULT.withHosts(List.of("x")),
+                authenticator,
+                "http",
+                "127.0.0.1",
+                Stream::empty,
+                Stream::empty);
     }
 
     /** Starts a request of an operator to a path. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RightsOfRoutesTest {
     private static String needed(Endpoint endpoint, boolean reads) {
         return switch (endpoint) {
-            case INDEX, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
+            case INDEX, ASSET, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
             case METRICS, BUCKETS, CLUSTER, VIEW, REPAIR -> "a key";
             case LISTING, CONFLICTS, OWNERS, FILE_CHUNKS, LINKS -> "read box";
             case FILE, CONFLICT -> reads ? "read box" : "write box";

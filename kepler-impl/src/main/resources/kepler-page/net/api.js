@@ -1,0 +1,116 @@
+// Calls the HTTP API on the connected node, with the key of the session.
+import { notices } from '../ui/notices.js';
+import { checkConnection, connection, noteAnswer } from './connection.js';
+import { Problem } from './problem.js';
+import { session } from './session.js';
+import { backoffMillis, sleep } from './waiting.js';
+
+/** A machine that loses power closes no connection. So a slow call makes the page check its node this often. */
+const CHECK_MILLIS = 10_000;
+
+let clusterClockOffset = 0;
+
+export const clusterMillis = () => Date.now() + clusterClockOffset;
+
+/** The address of a path on the connected node. Parameters without a value are left out. */
+export function urlOf(path, query = {}) {
+  const url = new URL(path, connection.state.origin);
+  Object.entries(query).forEach(([name, value]) => value != null && url.searchParams.set(name, value));
+  return url.href;
+}
+
+function headersOf({ headers, json, token = session.state.token }) {
+  return {
+    'X-Requested-With': 'kepler-page', // keeps the browser's own password dialog closed
+    ...(token && { Authorization: `Bearer ${token}` }),
+    ...(json && { 'Content-Type': 'application/json' }),
+    ...headers,
+  };
+}
+
+async function exchange(method, path, options, signal) {
+  const { query, json, body = JSON.stringify(json), keepalive, send = fetch, read = readJson } = options;
+  const headers = headersOf(options);
+  const response = await send(urlOf(path, query), { method, headers, body, keepalive, signal, cache: 'no-store' });
+  if (response.headers.has('X-Kepler-Time')) {
+    noteAnswer();
+    clusterClockOffset = response.headers.get('X-Kepler-Time') - Date.now();
+  }
+  if (!response.ok) throw await Problem.of(response);
+  return read(response);
+}
+
+const readJson = response => (response.status === 204 ? null : response.json());
+
+/**
+ * Sends a request once. Returns the JSON of the answer, or throws a Problem.
+ *
+ * Options: `query`, `headers`, `json` or `body`, `signal`, `keepalive`, `token`. `send` replaces fetch, and `read`
+ * reads an answer that is no JSON. `isEndless` says that a long answer is no sign of trouble.
+ */
+export async function request(method, path, options = {}) {
+  const { origin } = connection.state;
+  const moved = new AbortController();
+  const unsubscribe = connection.subscribe(() => connection.state.origin !== origin && moved.abort());
+  const watchdog = options.isEndless ? undefined : setInterval(checkConnection, CHECK_MILLIS);
+  try {
+    return await exchange(method, path, options, AbortSignal.any([moved.signal, options.signal].filter(Boolean)));
+  } catch (error) {
+    options.signal?.throwIfAborted();
+    if (error.kind === 'unauthorized') session.update({ needsKey: true, refusal: error, token: null });
+    // Every failure of the network is a TypeError.
+    throw error instanceof TypeError || moved.signal.aborted ? new Problem('unreachable') : error;
+  } finally {
+    unsubscribe();
+    clearInterval(watchdog);
+  }
+}
+
+/**
+ * Repeats an attempt until it succeeds or fails for good: on another node, after a pause, or after a sign-in.
+ * `onDelay` gets the problem and the time of the next attempt, and null at the end. By default a banner shows them.
+ */
+export async function retry(attempt, { signal, onDelay = delay => notices.update({ delay }) } = {}) {
+  let failures = 0;
+  try {
+    for (;;) {
+      signal?.throwIfAborted();
+      try {
+        return await attempt();
+      } catch (problem) {
+        await recover(problem, failures++, signal, onDelay);
+      }
+    }
+  } finally {
+    if (failures > 0) onDelay(null);
+  }
+}
+
+async function recover(problem, failures, signal, onDelay) {
+  if (problem.kind === 'unauthorized') {
+    await session.until(state => !state.needsKey);
+    if (session.state.token) return;
+  }
+  if (!problem.isTemporary) throw problem;
+  if (problem.kind === 'unreachable') await checkConnection();
+  const millis = Math.max(problem.retryAfterMillis, backoffMillis(failures));
+  // A change of node has a banner of its own.
+  if (problem.kind !== 'unreachable' || failures > 0) onDelay({ problem, retryAt: Date.now() + millis });
+  await sleep(millis, signal);
+}
+
+/** A request with retries. Repeating it must be harmless. */
+export const call = (method, path, options) => retry(() => request(method, path, options), options);
+
+export async function loadSession() {
+  const { auth } = await call('GET', '/v1/session');
+  session.update({ auth, needsKey: auth === 'keys' });
+}
+
+/** Returns false if the cluster does not know this key. */
+export async function signIn(token) {
+  if (!/^[ -~]+$/.test(token)) return false;
+  const { auth, rights } = await call('GET', '/v1/session', { token });
+  if (rights) session.update({ auth, token, rights, needsKey: false, refusal: null });
+  return Boolean(rights);
+}

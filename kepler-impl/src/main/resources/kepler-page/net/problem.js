@@ -1,0 +1,50 @@
+// Turns the errors of docs/http.md into sentences that say what to do.
+const SENTENCES = {
+  'unreachable': () => 'The node does not answer.',
+  'unavailable': () => 'Too few nodes answer; nothing was changed.',
+  'indeterminate': () => 'Sent, not yet confirmed.',
+  'no-space': () => 'Too many disks are full. Make room, then try again.',
+  'precondition-failed': () => 'Somebody else wrote this file in the meantime.',
+  'corrupt': () => 'Every reachable copy of a part of this file is damaged. '
+    + 'Bring back a node that is away, or upload it again.',
+  'internal': ({ correlationId }) => `The node made a mistake. Its log has more under ${correlationId}.`,
+  'forbidden': forbidden,
+  'unauthorized': unauthorized,
+};
+
+function forbidden({ right, detail }) {
+  const bucket = detail.match(/for bucket '(.*?)'/)?.[1];
+  const where = bucket ? `“${bucket}”` : 'every bucket';
+  const action = { operate: 'operate the cluster', buckets: `create ${where}` }[right] ?? `${right} in ${where}`;
+  return right && `Your key may not do this. It lacks the right to ${action}: kepler access change`;
+}
+
+function unauthorized({ detail }) {
+  const path = detail.match(/machine in (.*)/)?.[1];
+  return path
+    ? `This needs the operator's key, which lies on the node's machine in ${path}.`
+    : 'Your key is not valid any more. Sign in again.';
+}
+
+const asSentence = text => text.replace(/^./, first => first.toUpperCase()).replace(/[^.]$/, '$&.');
+
+/** A failed call. `kind` is the end of the problem's type, or "unreachable". `detail` has the node's own words. */
+export class Problem extends Error {
+  constructor(kind, body = { detail: '' }, retryAfterMillis = 0) {
+    super(SENTENCES[kind]?.(body) ?? asSentence(body.detail));
+    this.kind = kind;
+    this.detail = asSentence(body.detail);
+    this.retryAfterMillis = retryAfterMillis;
+    this.isTemporary = ['unreachable', 'unavailable', 'indeterminate', 'timeout'].includes(kind);
+  }
+
+  static async of(response) {
+    const { status, headers } = response;
+    if (headers.get('Content-Type')?.startsWith('application/problem+json')) {
+      const body = await response.json();
+      return new Problem(body.type.split(':').pop(), body, Number(headers.get('Retry-After')) * 1000 || 0);
+    }
+    const detail = `A proxy answered with status ${status}. Ask whoever runs it`;
+    return new Problem([502, 503, 504].includes(status) ? 'unreachable' : 'proxy', { detail });
+  }
+}

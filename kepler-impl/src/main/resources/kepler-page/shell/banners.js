@@ -1,0 +1,56 @@
+import { useEffect, useState } from 'preact/hooks';
+import { connection, tryNow } from '../net/connection.js';
+import { clock, duration } from '../ui/format.js';
+import { html } from '../ui/html.js';
+import { notices } from '../ui/notices.js';
+import { useStore } from '../ui/store.js';
+import { IconButton } from '../ui/widgets.js';
+
+/** Screen readers do not read each second out. */
+function Countdown({ until }) {
+  const [, tick] = useState();
+  useEffect(() => {
+    const timer = setInterval(() => tick(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  return html`<span class="num" aria-live="off">Trying again in ${duration((until - Date.now()) / 1000)}.</span>`;
+}
+
+/** Says why a call waits, and for how long. */
+export const Delay = ({ problem, retryAt }) => (problem.kind === 'indeterminate'
+  ? `${problem.message} Asking again…`
+  : html`${problem.message} <${Countdown} until=${retryAt}/>`);
+
+const Banner = ({ tone = '', title, onClose, action, children }) => html`
+  <div class="banner ${tone}">
+    <p><b>${title}</b> ${children}</p>
+    ${action}
+    ${onClose && html`<${IconButton} icon="close" label="Close this message" onClick=${onClose}/>`}
+  </div>`;
+
+function ConnectionBanner() {
+  const { label, leftLabel, lostAt, retryAt } = useStore(connection);
+  if (lostAt) {
+    return html`
+      <${Banner} tone="bad" title="No node answers." action=${html`<button onClick=${tryNow}>Try now</button>`}>
+        What you see is from ${clock(lostAt)}. Uploads wait. <${Countdown} until=${retryAt}/>
+      <//>`;
+  }
+  return leftLabel && html`
+    <${Banner} title="${leftLabel} does not answer." onClose=${() => connection.update({ leftLabel: null })}>
+      This page goes on through ${label}; your uploads go on where they were.
+    <//>`;
+}
+
+export function Banners() {
+  const { error, delay, announcement } = useStore(notices);
+  const { lostAt } = useStore(connection);
+  const dismiss = () => notices.update({ error: null });
+  return html`
+    <div role="status" aria-atomic="false">
+      <${ConnectionBanner}/>
+      ${delay && !lostAt && html`<${Banner}><${Delay} ...${delay}/><//>`}
+      ${error && html`<${Banner} tone="bad" title=${error.title} onClose=${dismiss}>${error.text}<//>`}
+      <p class="unseen">${announcement}</p>
+    </div>`;
+}

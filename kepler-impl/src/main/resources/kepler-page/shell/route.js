@@ -1,0 +1,26 @@
+// The address names the place: #/cluster, #/buckets or #/files/{bucket}/{prefix}.
+import { Store } from '../ui/store.js';
+
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part; // Somebody typed a % by hand.
+  }
+}
+
+/** The other views leave bucket and prefix as they are, so that "Files" leads back to them. */
+function parse(hash) {
+  const [, view, bucket = '', ...folders] = hash.split('/').map(decode);
+  if (view === 'cluster' || view === 'buckets') return { view };
+  return { view: 'files', bucket, prefix: folders.join('/').replace(/[^/]$/, '$&/') };
+}
+
+export const route = new Store({ bucket: '', prefix: '', ...parse(location.hash) });
+
+export const folderHref = (bucket, prefix = '') =>
+  `#/files/${bucket && `${bucket}/${prefix}`.split('/').map(encodeURIComponent).join('/')}`;
+
+export const openFolder = (bucket, prefix) => location.assign(folderHref(bucket, prefix));
+
+addEventListener('hashchange', () => route.update(parse(location.hash)));

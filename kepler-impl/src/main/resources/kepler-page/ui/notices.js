@@ -1,0 +1,11 @@
+import { Store } from './store.js';
+
+/** What the banners say: an error, a call that waits to be repeated, and a sentence for screen readers alone. */
+export const notices = new Store({ error: null, delay: null, announcement: '' });
+
+/** Shows an error that has no place of its own on the page. */
+export function report(error, title = '') {
+  if (error.name !== 'AbortError') notices.update({ error: { title, text: error.message } });
+}
+
+export const announce = announcement => notices.update({ announcement });
