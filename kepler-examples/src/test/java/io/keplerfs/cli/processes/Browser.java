@@ -1,0 +1,298 @@
+package io.keplerfs.cli.processes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+
+/**
+ * Uses the browser page as a person does, with real events of mouse and keyboard. Closing it fails the test after an error on
+ * the console, a violation of the Content-Security-Policy, or a request to a host that is no member.
+ */
+final class Browser implements AutoCloseable {
+    private static final Path SCREENSHOTS = Path.of("target", "screenshots");
+    private static final Duration PATIENCE =
+            Duration.ofSeconds(Long.getLong("browser.patience", Daemons.PATIENCE.toSeconds()));
+    private static final Map<String, Integer> KEY_CODES = Map.of(
+            "Tab",
+            9,
+            "Enter",
+            13,
+            "Escape",
+            27,
+            " ",
+            32,
+            "End",
+            35,
+            "Home",
+            36,
+            "ArrowLeft",
+            37,
+            "ArrowUp",
+            38,
+            "ArrowRight",
+            39,
+            "ArrowDown",
+            40);
+
+    final Chromium devTools = new Chromium();
+    private final Queue<String> errors = new ConcurrentLinkedQueue<>();
+    private final Set<String> calledOrigins = ConcurrentHashMap.newKeySet();
+    private final Set<String> allowedOrigins = new HashSet<>();
+    private final List<Daemon> members;
+
+    /** @param members read again at the end, so that nodes may join */
+    Browser(List<Daemon> members) throws IOException {
+        this.members = members;
+        members.forEach(member -> allow(member.url()));
+        watch();
+        Stream.of("Page", "Runtime", "Log").forEach(domain -> devTools.call(domain + ".enable", Map.of()));
+        devTools.call("Network.enable", Map.of("maxTotalBufferSize", 0, "maxPostDataSize", 1));
+        devTools.call("Page.addScriptToEvaluateOnNewDocument", Map.of("source", resource("/browser-probe.js")));
+        devTools.call("Emulation.setLocaleOverride", Map.of("locale", "en-GB"));
+        devTools.call("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
+        viewport(1440, 900).theme("light");
+    }
+
+    private void watch() {
+        devTools.on("Runtime.exceptionThrown", event -> errors.add(event.toString()));
+        devTools.on("Runtime.consoleAPICalled", event -> errors.add(event.toString()));
+        devTools.on("Log.entryAdded", event -> {
+            JsonObject entry = event.getAsJsonObject("entry");
+            // Chromium itself logs each 412 and each call to a dead node. The page cannot prevent that.
+            boolean isFailedCall = entry.get("source").getAsString().equals("network")
+                    && String.valueOf(entry.get("url")).contains("/v1/");
+            if (entry.get("level").getAsString().equals("error") && !isFailedCall) {
+                errors.add(entry.toString());
+            }
+        });
+        devTools.on("Network.requestWillBeSent", event -> {
+            String url = event.getAsJsonObject("request").get("url").getAsString();
+            if (url.startsWith("http")) {
+                calledOrigins.add(originOf(url));
+            }
+        });
+        devTools.on("Page.javascriptDialogOpening", event -> {
+            if (!event.get("type").getAsString().equals("beforeunload")) {
+                errors.add(event.toString());
+            }
+            devTools.send("Page.handleJavaScriptDialog", Map.of("accept", true));
+        });
+    }
+
+    private static String originOf(String url) {
+        return url.replaceFirst("(//[^/]+).*", "$1");
+    }
+
+    /** Lets the page call the host of this address. */
+    Browser allow(String url) {
+        allowedOrigins.add(originOf(url));
+        return this;
+    }
+
+    Browser open(String url) {
+        allow(url).devTools.call("Page.navigate", Map.of("url", url));
+        return awaitElement("main");
+    }
+
+    Browser reload() {
+        evaluate("window.isOld = true");
+        devTools.call("Page.reload", Map.of());
+        return awaitTrue("!window.isOld").awaitElement("main");
+    }
+
+    Browser viewport(int width, int height) {
+        devTools.call(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+        return this;
+    }
+
+    /** Sets the colours of the system: light or dark. */
+    Browser theme(String theme) {
+        devTools.call(
+                "Emulation.setEmulatedMedia",
+                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", theme))));
+        return this;
+    }
+
+    /** Runs JavaScript, and waits if it returns a promise. Each %s stands for the JSON of an argument. */
+    JsonElement evaluate(String script, Object... arguments) {
+        String expression = arguments.length == 0
+                ? script
+                : script.formatted(
+                        Stream.of(arguments).map(Chromium.GSON::toJson).toArray());
+        JsonObject answer = devTools.call(
+                "Runtime.evaluate", Map.of("expression", expression, "awaitPromise", true, "returnByValue", true));
+        if (answer.has("exceptionDetails")) {
+            throw new IllegalStateException(answer.get("exceptionDetails").toString());
+        }
+        return Objects.requireNonNullElse(answer.getAsJsonObject("result").get("value"), JsonNull.INSTANCE);
+    }
+
+    /** The text of all elements that match, with one plain space for each run of white space. */
+    String text(String selector) {
+        return evaluate("probe.text(%s)", selector).getAsString();
+    }
+
+    Browser awaitText(String selector, String part) {
+        return awaitTrue("probe.text(%s).includes(%s)", selector, part);
+    }
+
+    Browser awaitElement(String selector) {
+        return awaitTrue("document.querySelector(%s)", selector);
+    }
+
+    Browser awaitGone(String selector) {
+        return awaitTrue("!document.querySelector(%s)", selector);
+    }
+
+    Browser awaitTrue(String script, Object... arguments) {
+        awaitValue("Boolean(" + script + ") || null", arguments);
+        return this;
+    }
+
+    private JsonElement awaitValue(String script, Object... arguments) {
+        try {
+            return await().atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(50))
+                    .failFast(() -> !errors.isEmpty())
+                    .ignoreException(IllegalStateException.class)
+                    .until(() -> evaluate(script, arguments), value -> !value.isJsonNull());
+        } catch (RuntimeException failure) {
+            screenshot("failure");
+            throw new AssertionError(
+                    "waited for " + script + " with " + List.of(arguments) + ". Errors: " + errors + ". The page says: "
+                            + text("body"),
+                    failure);
+        }
+    }
+
+    /** Clicks the control with this text or label, as soon as nothing covers it. */
+    Browser click(String label) {
+        return clickAt(awaitValue("probe.middleOf(probe.controls(%s))", label).getAsJsonObject());
+    }
+
+    Browser clickOn(String selector) {
+        return clickAt(awaitValue("probe.middleOf(document.querySelectorAll(%s))", selector)
+                .getAsJsonObject());
+    }
+
+    private Browser clickAt(JsonObject point) {
+        for (String type : List.of("mousePressed", "mouseReleased")) {
+            devTools.call(
+                    "Input.dispatchMouseEvent",
+                    Map.of("type", type, "x", point.get("x"), "y", point.get("y"), "button", "left", "clickCount", 1));
+        }
+        return this;
+    }
+
+    /** Replaces the text of a field. */
+    Browser fill(String selector, String text) {
+        clickOn(selector).evaluate("document.activeElement.select()");
+        devTools.call("Input.insertText", Map.of("text", text));
+        return this;
+    }
+
+    /** Presses keys one after the other. Each is a character or a name like ArrowDown. */
+    Browser press(String... keys) {
+        for (String key : keys) {
+            String text = key.equals("Enter") ? "\r" : key.length() == 1 ? key : "";
+            for (String type : List.of("keyDown", "keyUp")) {
+                devTools.call(
+                        "Input.dispatchKeyEvent",
+                        Map.of(
+                                "type",
+                                type,
+                                "key",
+                                key,
+                                "text",
+                                text,
+                                "windowsVirtualKeyCode",
+                                KEY_CODES.getOrDefault(key, 0)));
+            }
+        }
+        return this;
+    }
+
+    Browser signIn(String token) {
+        return fill("#secret", token).click("Sign in").awaitGone(".sign-in");
+    }
+
+    /** Writes target/screenshots/name.png. */
+    Path screenshot(String name) {
+        evaluate("probe.drawn()");
+        String png =
+                devTools.call("Page.captureScreenshot", Map.of()).get("data").getAsString();
+        try {
+            return Files.write(
+                    Files.createDirectories(SCREENSHOTS).resolve(name + ".png"),
+                    Base64.getDecoder().decode(png));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /** Checks that axe finds nothing against WCAG 2.2 AA, and that nothing scrolls sideways. */
+    Browser assertAccessible(String state) {
+        if (!evaluate("'axe' in window").getAsBoolean()) {
+            evaluate(resource("/axe.min.js"));
+        }
+        assertThat(evaluate("probe.barriers()").getAsJsonArray())
+                .as("barriers in %s", state)
+                .isEmpty();
+        return this;
+    }
+
+    /** Checks the present state in light and dark at four widths, and takes pictures of it on a phone and a laptop. */
+    Browser audit(String state) {
+        for (int width : List.of(390, 820, 1920, 1440)) {
+            viewport(width, 900);
+            for (String theme : List.of("dark", "light")) {
+                String name = state + "-" + width + "-" + theme;
+                theme(theme);
+                if (width == 390 || width == 1440) {
+                    screenshot(name);
+                }
+                assertAccessible(name);
+            }
+        }
+        return this;
+    }
+
+    private static String resource(String name) {
+        try (InputStream in = Browser.class.getResourceAsStream(name)) {
+            return new String(in.readAllBytes(), UTF_8);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    @Override
+    public void close() {
+        devTools.close();
+        members.forEach(member -> allow(member.url()));
+        assertThat(errors).as("errors on the console").isEmpty();
+        assertThat(calledOrigins).as("hosts that the page called").isSubsetOf(allowedOrigins);
+    }
+}

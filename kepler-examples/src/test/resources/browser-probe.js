@@ -1,0 +1,41 @@
+// The part of Browser.java that runs in the page.
+window.probe = {
+  all: selector => [...document.querySelectorAll(selector)],
+
+  textOf: element => (element.innerText ?? element.textContent).replace(/\s+/g, ' ').trim(),
+
+  text: selector => probe.all(selector).map(probe.textOf).join(' '),
+
+  controls: label => probe.all('button, a, input, label')
+    .filter(control => control.ariaLabel === label || probe.textOf(control) === label),
+
+  /** The middle of the first element that a click would reach, or null. */
+  middleOf(elements) {
+    for (const element of elements) {
+      element.scrollIntoView({ block: 'nearest' });
+      const { left, top, width, height } = element.getBoundingClientRect();
+      const [x, y] = [left + width / 2, top + height / 2];
+      if (!element.disabled && element.contains(document.elementFromPoint(x, y))) return { x, y };
+    }
+    return null;
+  },
+
+  async drawn() {
+    await new Promise(requestAnimationFrame);
+    await document.fonts.ready;
+    await new Promise(requestAnimationFrame);
+  },
+
+  async barriers() {
+    await probe.drawn();
+    const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
+    const { violations } = await axe.run({ runOnly, resultTypes: ['violations'], preload: false, iframes: false });
+    const tooWide = probe.all('html, main, aside, dialog, .scroll').filter(box => box.scrollWidth > box.clientWidth);
+    return [
+      ...violations.map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`),
+      ...tooWide.map(box => `${box.tagName}.${box.className} scrolls sideways`),
+    ];
+  },
+};
+
+addEventListener('securitypolicyviolation', event => console.error(event.violatedDirective, event.blockedURI));
