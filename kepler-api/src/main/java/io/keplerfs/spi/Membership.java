@@ -47,6 +47,11 @@ public interface Membership extends AutoCloseable {
     /** Figures for operators at this moment. Cheap enough for a call each second. */
     Report report();
 
+    /** Time within which a suspect member is alive again or dead. Empty if there is no such limit. */
+    default Optional<Duration> longestSuspicion() {
+        return Optional.empty();
+    }
+
     /**
      * Tells the membership that the host's card has changed. It greets or joins other nodes without waiting for the next
      * period.

@@ -305,6 +305,16 @@ public interface Store extends AutoCloseable {
         /** Time since when the chunk has had no live reference. Empty if it has one, is in the trash or is not here. */
         OptionalLong unreferencedSince(ChunkId id);
 
+        /** Time at which the hash of a live chunk was last found to be right. 0 if the store does not record that. */
+        default long verifiedMillis(ChunkId id) {
+            return 0;
+        }
+
+        /** Number of chunks in the quarantine that have a live reference. The default is for stores without damage. */
+        default long damagedChunks() {
+            return 0;
+        }
+
         /** Bytes that could be freed. Scans an index. */
         Space space();
 
@@ -320,6 +330,11 @@ public interface Store extends AutoCloseable {
 
         /** Totals of all tasks, due or not, for each priority that has any. Reads every task. */
         List<Backlog> backlog();
+
+        /** As {@link #backlog}, without the tasks of one kind. Only people read it, so a store may count them anyway. */
+        default List<Backlog> backlogWithout(String kind) {
+            return backlog();
+        }
 
         /** Number of tasks, due or not. */
         long queued();

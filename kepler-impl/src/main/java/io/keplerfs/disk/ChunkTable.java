@@ -54,6 +54,10 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
         return sql.list("SELECT id FROM chunks WHERE state = ?", row -> row.chunk(1), state);
     }
 
+    long damaged() {
+        return sql.number("SELECT count(*) FROM chunks WHERE state = ? AND unreferenced_since = 0", State.QUARANTINE);
+    }
+
     /** Number and total size of the live chunks. */
     Store.Usage usage(long freeBytes) {
         return sql.first(

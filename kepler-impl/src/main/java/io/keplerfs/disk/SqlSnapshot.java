@@ -124,6 +124,16 @@ class SqlSnapshot implements Store.Snapshot {
     }
 
     @Override
+    public final long verifiedMillis(ChunkId id) {
+        return tables().chunks().verifiedMillis(id);
+    }
+
+    @Override
+    public final long damagedChunks() {
+        return tables().chunks().damaged();
+    }
+
+    @Override
     public final Store.Space space() {
         return tables().chunks().space();
     }
@@ -141,6 +151,11 @@ class SqlSnapshot implements Store.Snapshot {
     @Override
     public final List<Backlog> backlog() {
         return tables().queue().backlog();
+    }
+
+    @Override
+    public final List<Backlog> backlogWithout(String kind) {
+        return tables().queue().backlogWithout(kind);
     }
 
     @Override

@@ -31,6 +31,7 @@ import io.keplerfs.repair.ChunkExplainer;
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.repair.VersionChunks;
 import io.keplerfs.replication.UploadRetention;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
@@ -239,13 +240,19 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     }
 
     private CompletableFuture<List<Member>> owners(String bucket, String key) {
+        return registerOf(bucket, key)
+                .thenCompose(register ->
+                        statusSource.members(node.views().ownersOf(register).sets()));
+    }
+
+    /** Finds the register that holds the manifest of a file. */
+    public CompletableFuture<RegisterKey> registerOf(String bucket, String key) {
         return services.buckets()
                 .require(bucket, PutOptions.DEFAULT_TIMEOUT)
                 .exceptionallyCompose(failure -> failure.getCause() instanceof NotFoundException missing
                         ? CompletableFuture.failedFuture(missing)
                         : services.buckets().requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT))
-                .thenCompose(record -> statusSource.members(
-                        node.views().ownersOf(record.registerOf(bucket, key)).sets()));
+                .thenApply(record -> record.registerOf(bucket, key));
     }
 
     @Override

@@ -78,7 +78,7 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */
-    CompletableFuture<List<ChunkId>> chunks(long from, int limit) {
+    public CompletableFuture<List<ChunkId>> chunks(long from, int limit) {
         if (manifest.content() instanceof Manifest.Inline) {
             return CompletableFuture.completedFuture(List.of());
         }

@@ -11,7 +11,6 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -109,9 +108,9 @@ final class Admission {
                 target.key(),
                 query.value("version", Optional.empty(), text -> Optional.of(VersionId.parse(text))),
                 query.value("expires", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
-        // Parameters without a signature have no effect. They are not refused, because mail programs add some.
+        // Only the name of a download needs no signature. Other parameters are ignored, as mail programs add some.
         exchange.target =
-                new RequestTarget(target.endpoint(), target.bucket(), target.key(), new QueryParameters(Map.of()));
+                new RequestTarget(target.endpoint(), target.bucket(), target.key(), query.only(DownloadName.PARAMETER));
         return decide(link.by(), () -> {
             Optional<Caller> maker = authenticator
                     .maker(link, query.text(SIGNATURE).orElse(""))

@@ -1,5 +1,6 @@
 package io.keplerfs.http;
 
+import io.keplerfs.monitor.TrafficMeter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -8,9 +9,11 @@ import io.netty.channel.ChannelPromise;
 /** Counts the bytes that a connection receives and sends, and tells the connection when bytes arrive. */
 final class ByteMeter extends ChannelDuplexHandler {
     private final GatewayMetrics metrics;
+    private final TrafficMeter traffic;
     private final HttpConnection connection;
 
-    ByteMeter(GatewayMetrics metrics, HttpConnection connection) {
+    ByteMeter(GatewayMetrics metrics, TrafficMeter traffic, HttpConnection connection) {
+        this.traffic = traffic;
         this.metrics = metrics;
         this.connection = connection;
     }
@@ -19,6 +22,7 @@ final class ByteMeter extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof ByteBuf bytes) {
             metrics.bytesIn.add(bytes.readableBytes());
+            traffic.received(bytes.readableBytes());
             connection.bytesArrived(bytes.capacity());
         }
         ctx.fireChannelRead(message);
@@ -36,6 +40,7 @@ final class ByteMeter extends ChannelDuplexHandler {
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof ByteBuf bytes) {
             metrics.bytesOut.add(bytes.readableBytes());
+            traffic.sent(bytes.readableBytes());
         }
         ctx.write(message, promise);
     }

@@ -27,7 +27,7 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
         connections.add(channel);
         HttpConnection connection = new HttpConnection(gateway, dispatcher);
         channel.config().setRecvByteBufAllocator(new ReadSize(connection));
-        channel.pipeline().addLast(new ByteMeter(gateway.metrics, connection));
+        channel.pipeline().addLast(new ByteMeter(gateway.metrics, gateway.monitor.traffic(), connection));
         gateway.options.tls().ifPresent(tls -> {
             HandshakeSteps steps = new HandshakeSteps(
                     gateway.handshakes, channel.remoteAddress().getHostString());

@@ -25,6 +25,9 @@ final class Dispatcher {
     private static final Set<Endpoint> TAKE_JSON =
             Set.of(Endpoint.KEYS, Endpoint.ACCESS_KEYS, Endpoint.ACCESS_KEY, Endpoint.LINKS);
 
+    /** Memory for the answers of the owners about one chunk. */
+    private static final long COPIES_BYTES_PER_CHUNK = 512;
+
     private final GatewayContext gateway;
     private final KeplerCluster cluster;
     private final ClusterAdmin admin;
@@ -130,14 +133,8 @@ final class Dispatcher {
                 ChunkId id = RequestText.parse("chunk id of 64 hexadecimal digits", target.key(), ChunkId::parse);
                 exchange.then(admin.chunkAsync(id), report -> ok(exchange, Json.chunk(report)));
             }
-            case FILE_CHUNKS -> {
-                target.query().allowOnly("from", "limit");
-                long from = target.query().value("from", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE));
-                int limit = limit(target.query());
-                exchange.then(
-                        admin.chunksAsync(target.bucket(), target.key(), from, limit),
-                        chunks -> ok(exchange, Json.chunks(chunks)));
-            }
+            case FILE_CHUNKS, FILE_COPIES -> chunks(exchange, target);
+            case EVENTS -> gateway.events.serve(exchange);
             case REPAIR -> repair.status(exchange, target);
             case REPAIR_THROTTLE -> repair.throttle(exchange, target);
             case REPAIR_START -> repair.start(exchange, target);
@@ -175,6 +172,22 @@ final class Dispatcher {
                 cluster.bucket(target.bucket())
                         .deleteAsync(target.key(), OptionsParser.delete(exchange.headers(), target.query())),
                 existed -> deleted(exchange, existed));
+    }
+
+    private void chunks(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("from", "limit");
+        long from = target.query().value("from", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE));
+        int limit = limit(target.query());
+        if (target.endpoint() == Endpoint.FILE_CHUNKS) {
+            exchange.then(
+                    admin.chunksAsync(target.bucket(), target.key(), from, limit),
+                    chunks -> ok(exchange, Json.chunks(chunks)));
+            return;
+        }
+        exchange.reserve(limit * COPIES_BYTES_PER_CHUNK, ConnectionBudget.Need.REQUEST);
+        exchange.then(
+                gateway.monitor.copies(target.bucket(), target.key(), from, limit),
+                copies -> ok(exchange, MonitorJson.copies(copies)));
     }
 
     private static void deleted(Exchange exchange, boolean existed) {

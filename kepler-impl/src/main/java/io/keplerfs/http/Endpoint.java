@@ -30,6 +30,7 @@ enum Endpoint {
     CONFLICTS("/v1/conflicts/{bucket}", Map.of("GET", READ)),
     CONFLICT("/v1/conflicts/{bucket}/{key}", Map.of("GET", READ, "DELETE", WRITE)),
     CLUSTER("/v1/cluster", Map.of("GET", ANY_KEY)),
+    EVENTS("/v1/cluster/events", Map.of("GET", ANY_KEY)),
     SESSION("/v1/session", Map.of("GET", OPTIONAL_KEY)),
     /** The bucket is in the body, so the route checks the right to read. */
     LINKS("/v1/links", Map.of("POST", ANY_KEY)),
@@ -49,6 +50,7 @@ enum Endpoint {
     REPAIR_RESUME("/v1/repair/{work}/resume", Map.of("POST", OPERATE)),
     OWNERS("/v1/owners/{bucket}/{key}", Map.of("GET", READ)),
     FILE_CHUNKS("/v1/file-chunks/{bucket}/{key}", Map.of("GET", READ)),
+    FILE_COPIES("/v1/file-copies/{bucket}/{key}", Map.of("GET", READ)),
     CHUNK("/v1/chunks/{id}", Map.of("GET", READ)),
     /** Every path outside the API. They share one name, so that a port scanner cannot fill the metrics. */
     NONE("none", Map.of());

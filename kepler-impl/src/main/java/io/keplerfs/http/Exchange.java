@@ -57,6 +57,8 @@ final class Exchange {
     /** Whether the last byte of the request was read. Set by the event loop before the request is served. */
     boolean requestEnded;
 
+    long requestEndedNanos;
+
     /** Whether the headers of the response keep the connection open. Set together with them. */
     boolean keptAlive;
 
@@ -145,6 +147,13 @@ final class Exchange {
     /** Prepares a response whose body workers send piece by piece. */
     BodyWriter stream(Reply head, FileSnapshot file, BodyParts body, int pieceBytes) {
         return new BodyWriter(this, connection, ctx, gateway.readers, head, file, body, pieceBytes);
+    }
+
+    /** Begins a response of server-sent events. The caller has {@linkplain #claim claimed} the answer. */
+    EventStream openEventStream() {
+        EventStream stream = new EventStream(this, connection, ctx);
+        stream.open();
+        return stream;
     }
 
     /** The caller that the {@link ConnectionBudget} charges for this request. Empty for a stranger. */

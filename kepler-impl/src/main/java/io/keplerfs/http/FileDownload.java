@@ -25,7 +25,7 @@ final class FileDownload {
 
     void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
-        query.allowOnly("consistency", "verify");
+        query.allowOnly("consistency", "verify", DownloadName.PARAMETER);
         GetOptions options = OptionsParser.get(exchange.headers(), query)
                 .withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
         exchange.then(
@@ -75,7 +75,7 @@ final class FileDownload {
         FileInfo file = snapshot.info();
         if (exchange.isHead()) {
             Reply reply = Reply.empty(HttpResponseStatus.OK).withContentLength(file.sizeBytes());
-            describe(file, reply.headers());
+            describe(exchange, file, reply.headers());
             exchange.answer(reply);
             return;
         }
@@ -83,7 +83,7 @@ final class FileDownload {
         RangeRequest requested = RangeRequest.parse(range, file.sizeBytes());
         if (!requested.partial()) {
             Reply reply = Reply.empty(HttpResponseStatus.OK);
-            describe(file, reply.headers());
+            describe(exchange, file, reply.headers());
             send(exchange, snapshot, reply, BodyParts.of(new ByteRange(0, file.sizeBytes())));
         } else {
             sendRanges(exchange, snapshot, requested.ranges());
@@ -102,7 +102,7 @@ final class FileDownload {
                     .withHeader("Content-Range", "bytes */" + file.sizeBytes()));
         }
         Reply reply = Reply.empty(HttpResponseStatus.PARTIAL_CONTENT);
-        describe(file, reply.headers());
+        describe(exchange, file, reply.headers());
         if (ranges.size() == 1) {
             reply.headers().set(HttpHeaderNames.CONTENT_RANGE, ranges.get(0).contentRange(file.sizeBytes()));
             send(exchange, snapshot, reply, BodyParts.of(ranges.get(0)));
@@ -140,7 +140,9 @@ final class FileDownload {
         return Math.min(32 * (snapshot.info().sizeBytes() >> 20), 256 << 10);
     }
 
-    private void describe(FileInfo file, HttpHeaders headers) {
+    private void describe(Exchange exchange, FileInfo file, HttpHeaders headers) throws RefusedRequestException {
+        DownloadName.disposition(exchange.target.query())
+                .ifPresent(value -> headers.set(HttpHeaderNames.CONTENT_DISPOSITION, value));
         validators(file, headers);
         headers.set(HttpHeaderNames.CONTENT_TYPE, contentType(file));
         headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes");

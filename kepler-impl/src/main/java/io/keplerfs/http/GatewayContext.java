@@ -1,7 +1,9 @@
 package io.keplerfs.http;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.monitor.ClusterMonitor;
 import io.keplerfs.values.Measure;
+import io.netty.util.concurrent.EventExecutor;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,6 +13,8 @@ final class GatewayContext {
     final GatewayOptions options;
     final KeplerCluster cluster;
     final HealthCheck health;
+    final ClusterMonitor monitor;
+    final EventFeed events;
     final Supplier<List<Measure>> measures;
     /** For uploads and changes of keys. */
     final WorkerPool workers;
@@ -32,10 +36,17 @@ final class GatewayContext {
     private volatile DateLine date = new DateLine(Long.MIN_VALUE, "");
 
     GatewayContext(
-            GatewayOptions options, KeplerCluster cluster, HealthCheck health, Supplier<List<Measure>> measures) {
+            GatewayOptions options,
+            KeplerCluster cluster,
+            HealthCheck health,
+            ClusterMonitor monitor,
+            Supplier<List<Measure>> measures,
+            EventExecutor feedLoop) {
         this.options = options;
         this.cluster = cluster;
         this.health = health;
+        this.monitor = monitor;
+        this.events = new EventFeed(this, feedLoop);
         this.measures = measures;
         GatewayLimits limits = options.limits();
         this.workers = new WorkerPool(limits.workers(), limits.queuedWork(), options.threads());

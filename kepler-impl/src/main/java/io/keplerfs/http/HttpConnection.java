@@ -99,6 +99,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Whether the client has closed its sending side. It may still read, so requests that it sent before are served. */
     private boolean inputClosed;
 
+    /** Whether the response goes on until one side closes the connection. */
+    private boolean endless;
+
     @SuppressWarnings("NullAway.Init") // ctx and deadline: set by handlerAdded, before any event
     HttpConnection(GatewayContext gateway, Dispatcher dispatcher) {
         this.gateway = gateway;
@@ -147,6 +150,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Notes that bytes arrived from the network, before they are decrypted and parsed. */
     void bytesArrived(int bufferBytes) {
         lastReadBytes = bufferBytes;
+        if (endless) {
+            later(this::cut); // no further request can be answered, and this is how TLS says goodbye
+        }
         timeHead();
     }
 
@@ -234,6 +240,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         if (content instanceof LastHttpContent && charge()) {
             phase = Phase.SERVING;
+            current.requestEndedNanos = gateway.nanoTime();
             current.requestEnded = true;
             current.attempt(receiver::end);
         } else if (++piecesInTurn == PIECES_PER_TURN) {
@@ -261,7 +268,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 && switch (phase) {
                     case HEAD, LINGER -> true;
                     case BODY -> body != null && !body.full() && piecesInTurn < PIECES_PER_TURN;
-                    case SERVING, CLOSED -> false;
+                    case SERVING -> endless;
+                    case CLOSED -> false;
                 };
     }
 
@@ -374,7 +382,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Closes at once. TLS would wait for the client, and the kernel would keep megabytes of a response that nobody reads. */
-    private void cut() {
+    void cut() {
         if (phase == Phase.SERVING && ctx.channel().isActive()) {
             ctx.channel().config().setOption(ChannelOption.SO_LINGER, 0);
         }
@@ -382,7 +390,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Thread-safe. */
-    private void later(Runnable step) {
+    void later(Runnable step) {
         try {
             ctx.executor().execute(step);
         } catch (RejectedExecutionException closed) {
@@ -434,13 +442,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Adds the headers that every response has, and returns status and headers. Thread-safe. */
     HttpResponse head(Exchange answered, Reply reply) {
-        boolean keepAlive = answered.requestEnded && !gateway.draining && HttpUtil.isKeepAlive(answered.request());
+        if (answered.requestEnded) {
+            gateway.monitor.traffic().answered(gateway.nanoTime() - answered.requestEndedNanos);
+        }
+        boolean hasLength = reply.contentLength() != Reply.ENDLESS;
+        boolean keepAlive =
+                hasLength && answered.requestEnded && !gateway.draining && HttpUtil.isKeepAlive(answered.request());
         answered.keptAlive = keepAlive;
         reply.headers().set(HttpHeaderNames.DATE, gateway.date());
         reply.headers().set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
         reply.headers().set("X-Content-Type-Options", "nosniff");
         gateway.browsers.addHeaders(answered, reply.headers());
-        if (reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
+        if (hasLength
+                && reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
                 && reply.status().code() != HttpResponseStatus.NOT_MODIFIED.code()) {
             reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.contentLength());
         }
@@ -465,6 +479,24 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** The client reads the response. Called on the event loop. */
     void clientReads() {
         waitForNode();
+        charge();
+    }
+
+    /** Reads on during an endless response, because only a read notices at once that the client has left. */
+    void closeWhenClientLeaves() {
+        endless = true;
+        decoder.discard();
+        resume();
+    }
+
+    /** Notes how much of an endless response waits for the client. Only a client that reads gets more time. */
+    void holdUnsent(long bytes) {
+        if (bytes == 0) {
+            waitForNode();
+        } else if (unsentBytes == 0 || bytes < unsentBytes) {
+            waitForClient(gateway.timeouts().writeStall());
+        }
+        unsentBytes = bytes;
         charge();
     }
 

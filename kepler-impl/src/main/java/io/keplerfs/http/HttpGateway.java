@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.monitor.ClusterMonitor;
 import io.keplerfs.values.Measure;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -57,17 +58,23 @@ public final class HttpGateway implements AutoCloseable {
      * Starts a gateway and returns when its port is bound.
      *
      * @param health health of the node, read for every probe
+     * @param monitor source of the event stream and of the copies of files
      * @param measures measures of the node for {@code /metrics}, read on an event loop too
      * @throws IOException if the gateway cannot listen on this host and port
      */
     public static HttpGateway start(
-            GatewayOptions options, KeplerCluster cluster, HealthCheck health, Supplier<List<Measure>> measures)
+            GatewayOptions options,
+            KeplerCluster cluster,
+            HealthCheck health,
+            ClusterMonitor monitor,
+            Supplier<List<Measure>> measures)
             throws IOException {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 options.limits().ioThreads(), options.threads(), NioIoHandler.newFactory());
         HttpGateway gateway = null;
         try {
-            GatewayContext context = new GatewayContext(options, cluster, new BatchedHealth(health, loops), measures);
+            GatewayContext context = new GatewayContext(
+                    options, cluster, new BatchedHealth(health, loops), monitor, measures, loops.next());
             ChannelGroup connections = new DefaultChannelGroup(loops.next());
             gateway = new HttpGateway(context, loops, connections, listen(context, loops, connections));
             log.info(
@@ -126,6 +133,7 @@ public final class HttpGateway implements AutoCloseable {
             return;
         }
         context.draining = true;
+        context.events.close();
         listener.close().awaitUninterruptibly();
         for (Channel channel : connections) {
             HttpConnection connection = channel.pipeline().get(HttpConnection.class);

@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
@@ -63,7 +64,7 @@ final class Json {
         return json;
     }
 
-    private static JsonArray ids(Collection<NodeId> ids) {
+    static JsonArray ids(Collection<NodeId> ids) {
         JsonArray json = new JsonArray();
         ids.forEach(id -> json.add(id.toString()));
         return json;
@@ -165,7 +166,7 @@ final class Json {
         return json;
     }
 
-    private static JsonObject member(Member member) {
+    static JsonObject member(Member member) {
         JsonObject json = new JsonObject();
         json.addProperty("id", member.id().toString());
         json.addProperty("label", member.label());
@@ -182,7 +183,7 @@ final class Json {
         return json;
     }
 
-    private static JsonObject contact(Contact contact) {
+    static JsonObject contact(Contact contact) {
         JsonObject json = new JsonObject();
         json.addProperty("sinceHeardMillis", contact.sinceHeard().toMillis());
         contact.roundTrip().ifPresent(time -> json.addProperty("roundTripMicros", time.toNanos() / 1_000));
@@ -214,7 +215,7 @@ final class Json {
         return json;
     }
 
-    static <T> JsonArray array(List<T> values, Function<T, JsonObject> converter) {
+    static <T> JsonArray array(List<T> values, Function<T, ? extends JsonElement> converter) {
         JsonArray json = new JsonArray();
         values.forEach(value -> json.add(converter.apply(value)));
         return json;

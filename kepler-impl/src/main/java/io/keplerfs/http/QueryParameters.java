@@ -49,6 +49,10 @@ record QueryParameters(Map<String, String> parameters) {
         return new QueryParameters(others);
     }
 
+    QueryParameters only(String name) {
+        return new QueryParameters(text(name).map(value -> Map.of(name, value)).orElse(Map.of()));
+    }
+
     Optional<String> text(String name) {
         return Optional.ofNullable(parameters.get(name));
     }

@@ -13,6 +13,9 @@ import java.nio.charset.StandardCharsets;
  * @param contentLength value of Content-Length. It differs from the length of the body for HEAD and for streamed bodies
  */
 record Reply(HttpResponseStatus status, HttpHeaders headers, byte[] body, long contentLength) {
+    /** The length of a body that ends with its connection. */
+    static final long ENDLESS = -1;
+
     private static final byte[] NO_BYTES = {};
 
     static Reply empty(HttpResponseStatus status) {

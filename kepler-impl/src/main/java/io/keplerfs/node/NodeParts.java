@@ -8,6 +8,7 @@ import io.keplerfs.files.NodeContext;
 import io.keplerfs.files.ReplacedVersionCleanup;
 import io.keplerfs.listen.Listeners;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.monitor.ClusterMonitor;
 import io.keplerfs.register.AcceptorServer;
 import io.keplerfs.register.DamagedRegisters;
 import io.keplerfs.register.HybridClock;
@@ -15,6 +16,7 @@ import io.keplerfs.register.Registers;
 import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.repair.AntiEntropy;
 import io.keplerfs.repair.ChunkExplainer;
+import io.keplerfs.repair.CopyReporter;
 import io.keplerfs.repair.DrainCompletion;
 import io.keplerfs.repair.GarbageCollector;
 import io.keplerfs.repair.HoldingsRpc;
@@ -71,6 +73,8 @@ public final class NodeParts {
     private final StatusService status;
     private final RepairControlServer repairServer;
     private final EmbeddedCluster cluster;
+    private final ViewProposer proposer;
+    private final CopyReporter copyReporter;
 
     /** Starts the parts that work by themselves, in this order, on the loop. */
     private final List<Runnable> starts;
@@ -153,7 +157,7 @@ public final class NodeParts {
         tombstones.start();
         TombstoneSweep tombstoneSweep = new TombstoneSweep(loop, store, views, tombstones);
         RegisterTransfer registerTransfer = new RegisterTransfer(loop, rpc, store, views);
-        ViewProposer proposer = new ViewProposer(loop, rpc, views, registers, membership::members, policy.views());
+        proposer = new ViewProposer(loop, rpc, views, registers, membership::members, policy.views());
         merge.set(new ClusterMerge(loop, views, proposer));
         Bandwidth bandwidth = new Bandwidth(loop, policy.rebalanceBytesPerSecond());
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
@@ -163,6 +167,7 @@ public final class NodeParts {
         AntiEntropy antiEntropy = new AntiEntropy(
                 repair, registers, referenceFetcher, () -> cluster().uploadNeedCheck(), retention);
         RedundancyCheck redundancy = new RedundancyCheck(repair, queue, rebalance, referenceFetcher, antiEntropy);
+        copyReporter = new CopyReporter(repair, queue, bandwidth, redundancy);
         ViewAdmin viewAdmin = new ViewAdmin(loop, rpc, views, proposer, membership::members, policy.views());
         DrainCompletion drain = new DrainCompletion(repair, registers, queue, viewAdmin);
         status = new StatusService(
@@ -300,6 +305,14 @@ public final class NodeParts {
     /** Metrics of repair. Thread-safe. */
     List<Measure> repairMeasures() {
         return repairServer.measures();
+    }
+
+    /** Call once, before any message can arrive. Simulated nodes have no monitor. */
+    ClusterMonitor startMonitor(String label) {
+        NodeMonitor monitor =
+                new NodeMonitor(label, environment, rpc, views, proposer, copyReporter, cluster.forGateway());
+        monitor.start();
+        return monitor;
     }
 
     StatusService status() {

@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.loop.Loop;
+import io.keplerfs.monitor.TrafficMeter;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
@@ -36,6 +37,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
     private final Transport transport;
     private final Function<NodeId, Optional<MemberInfo>> addressBook;
     private final Map<Integer, Server> servers = new HashMap<>();
+    private final TrafficMeter traffic = new TrafficMeter();
 
     NodeRpc(
             NodeId self,
@@ -72,7 +74,23 @@ final class NodeRpc implements Rpc, Transport.Handler {
             return CompletableFuture.failedFuture(
                     TransportException.notDelivered("the address of node " + to + " is unknown", null));
         }
-        return transport.call(peer(member.get()), lane, request, timeout);
+        long requestBytes = sizeOf(request);
+        CompletableFuture<Message> call = transport.call(peer(member.get()), lane, request, timeout);
+        call.thenAccept(answer -> {
+            traffic.sent(requestBytes);
+            // The caller may have begun to read the answer, which moves the positions of its buffers.
+            traffic.received((long) answer.head().limit() + answer.body().limit());
+        });
+        return call;
+    }
+
+    /** Counts the messages between this node and others. */
+    TrafficMeter traffic() {
+        return traffic;
+    }
+
+    private static long sizeOf(Message message) {
+        return (long) message.head().remaining() + message.body().remaining();
     }
 
     /** A request with a body has no time limit, because the disk may read the buffer of the caller until it answers. */
@@ -83,7 +101,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
         }
         boolean limited = !request.body().hasRemaining();
         LocalAnswer answer = new LocalAnswer();
-        handle(self, request, answer);
+        dispatch(self, request, answer);
         if (limited && !answer.future.isDone()) {
             Loop.Timer timer = loop.schedule(
                     timeout, () -> answer.fail("this node did not answer itself within " + timeout.toMillis() + " ms"));
@@ -115,6 +133,11 @@ final class NodeRpc implements Rpc, Transport.Handler {
 
     @Override
     public void handle(NodeId from, Message request, Transport.Responder responder) {
+        traffic.received(sizeOf(request));
+        dispatch(from, request, new MeteredAnswer(responder));
+    }
+
+    private void dispatch(NodeId from, Message request, Transport.Responder responder) {
         try {
             WireReader head = new WireReader(request.head());
             Server server = servers.get(head.u8());
@@ -132,6 +155,28 @@ final class NodeRpc implements Rpc, Transport.Handler {
     @Override
     public boolean silent() {
         return disk.isDown();
+    }
+
+    /** Measures size and delay of an answer to another node. */
+    private final class MeteredAnswer implements Transport.Responder {
+        private final Transport.Responder responder;
+        private final long askedNanos = loop.nanoTime();
+
+        MeteredAnswer(Transport.Responder responder) {
+            this.responder = responder;
+        }
+
+        @Override
+        public void respond(Message response) {
+            traffic.sent(sizeOf(response));
+            traffic.answered(loop.nanoTime() - askedNanos);
+            responder.respond(response);
+        }
+
+        @Override
+        public void fail(String reason) {
+            responder.fail(reason);
+        }
     }
 
     /** Receives the answer when a node calls itself. */

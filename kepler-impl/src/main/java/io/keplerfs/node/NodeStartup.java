@@ -17,6 +17,7 @@ import io.keplerfs.http.HttpGateway;
 import io.keplerfs.listen.CallbackExecutor;
 import io.keplerfs.listen.Listeners;
 import io.keplerfs.loop.ClusterTime;
+import io.keplerfs.monitor.ClusterMonitor;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
@@ -170,6 +171,7 @@ final class NodeStartup {
                         options.foundAfter()));
 
         built.set(parts);
+        ClusterMonitor monitor = parts.startMonitor(options.label());
         checkStrength(secrets.ring(), parts.views().ownership().isPresent());
         int transferPort = transport.start(
                 new Transport.Local(
@@ -182,7 +184,7 @@ final class NodeStartup {
         int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
         closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
         closeStack.add(() -> calls.drain(DRAIN_TIMEOUT));
-        int httpPort = startGateway(parts, membership, secrets, backups, access.forGateway(host, membership));
+        int httpPort = startGateway(parts, monitor, membership, secrets, backups, access.forGateway(host, membership));
         NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         MemberInfo self = self(store, address);
         parts.start(self, options.replicationFactor(), local(store, self, secrets));
@@ -296,7 +298,12 @@ final class NodeStartup {
     }
 
     private int startGateway(
-            NodeParts parts, Membership membership, ClusterSecrets secrets, Backups backups, GatewayAccess access)
+            NodeParts parts,
+            ClusterMonitor monitor,
+            Membership membership,
+            ClusterSecrets secrets,
+            Backups backups,
+            GatewayAccess access)
             throws IOException {
         if (options.httpPort() == KeplerOptions.NO_HTTP) {
             return 0;
@@ -318,7 +325,11 @@ final class NodeStartup {
                 GatewayLimits.defaults());
         return closeStack
                 .add(HttpGateway.start(
-                        gateway, parts.cluster().forGateway(), parts.status(), () -> measures(parts, membership)))
+                        gateway,
+                        parts.cluster().forGateway(),
+                        parts.status(),
+                        monitor,
+                        () -> measures(parts, membership)))
                 .port();
     }
 
@@ -343,7 +354,7 @@ final class NodeStartup {
         return measures;
     }
 
-    private static String version() {
+    static String version() {
         String version = NodeStartup.class.getPackage().getImplementationVersion();
         return version == null ? "development" : version;
     }

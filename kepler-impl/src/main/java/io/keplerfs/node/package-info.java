@@ -9,6 +9,7 @@
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners
  * operators: StatusService, NodeViews, Backups
+ * watchers:  NodeMonitor → NodeReportRpc, ViewChange
  * rescue:    Salvage → DirectorySalvageProvider → DirectorySalvage → RegisterCopies
  * </pre>
  */

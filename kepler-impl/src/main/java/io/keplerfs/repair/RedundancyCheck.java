@@ -85,12 +85,10 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture("is stopping");
         } else if (node.store().usage().isFull()) {
             return CompletableFuture.completedFuture(FULL);
-        } else if (rebalance.scannedEpoch() != epoch) {
-            return CompletableFuture.completedFuture("looks for chunks that have new owners");
-        } else if (references.completeEpoch() != epoch) {
-            return CompletableFuture.completedFuture("asks which chunks it should have");
-        } else if (antiEntropy.comparedEpoch() != epoch) {
-            return CompletableFuture.completedFuture("compares its files with the other owners");
+        }
+        Optional<String> search = runningSearch(epoch);
+        if (search.isPresent()) {
+            return CompletableFuture.completedFuture(search.get());
         }
         return queue.owes()
                 .thenCompose(owes -> owes
@@ -98,6 +96,18 @@ public final class RedundancyCheck {
                         : node.handoff()
                                 .hurrySpares()
                                 .thenApply(hurried -> hurried ? "checks the copies of new owners" : ""));
+    }
+
+    /** How this node still looks for copies that are missing in this view. Empty if it has queued them all. */
+    Optional<String> runningSearch(long epoch) {
+        if (rebalance.scannedEpoch() != epoch) {
+            return Optional.of("looks for chunks that have new owners");
+        } else if (references.completeEpoch() != epoch) {
+            return Optional.of("asks which chunks it should have");
+        } else if (antiEntropy.comparedEpoch() != epoch) {
+            return Optional.of("compares its files with the other owners");
+        }
+        return Optional.empty();
     }
 
     /** Returns why no node may be stopped. Empty if any one may be. */

@@ -24,6 +24,7 @@
  *
  * operators             RepairControlClient ··· RepairControlServer (on every member) → PausableJob: ReplicationQueueControl, AntiEntropy, Scrub, ManifestAudit
  *                       ChunkExplainer → HoldingsRpc
+ *                       CopyReporter       what this node lacks and owes, for the event stream
  * </pre>
  *
  * <p>A chunk dies in this order. Times are in {@link io.keplerfs.repair.RetentionTimes}.

@@ -8,6 +8,7 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +53,7 @@ public final class ChunkHandoff {
     private final ChunkClient client;
     private final Bandwidth bandwidth;
     private final ChunkFetcher fetcher;
+    private final CopyRates rates = new CopyRates();
 
     /** @param bandwidth shared by everything that copies chunks of this node in the background */
     public ChunkHandoff(Loop loop, Rpc rpc, Store store, ReplicationQueue queue, Views views, Bandwidth bandwidth) {
@@ -132,6 +135,21 @@ public final class ChunkHandoff {
             }
             return queued;
         });
+    }
+
+    /** Whether tasks of {@link #rebalanceHints} are queued. */
+    public static boolean isRebalancing(Store.Snapshot tables) {
+        return tables.isQueued(MOVE) || tables.isQueued(SPARE);
+    }
+
+    /** Every old owner queues a chunk for a new one. Without the spare tasks, a sum over all nodes has it once. */
+    public static List<Backlog> backlogWithoutSpares(Store.Snapshot tables) {
+        return tables.backlogWithout(SPARE);
+    }
+
+    /** The rate at which each node has got copies from this one in the last seconds. */
+    public Map<NodeId, Long> bytesPerSecond() {
+        return rates.bytesPerSecond(loop.nanoTime());
     }
 
     private List<QueueRow> tasks(
@@ -231,6 +249,7 @@ public final class ChunkHandoff {
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("no view yet")))
                 .thenCompose(bytes -> awaitBandwidth(task, chunk).thenApply(permitted -> bytes))
                 .thenCompose(bytes -> withTimeout("the put", client.put(task.target(), chunk.id(), bytes)))
+                .thenRun(() -> rates.sent(task.target(), chunk.sizeBytes(), loop.nanoTime()))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(new CopyFailedException(chunk, task.target(), failure)));

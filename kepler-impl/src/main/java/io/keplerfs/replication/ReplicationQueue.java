@@ -119,6 +119,7 @@ public final class ReplicationQueue {
     private long nextBacklogNanos;
     private long copiesDone;
     private long bytesDone;
+    private long owedBytesDone;
 
     /** Runs the tasks of one kind. */
     @FunctionalInterface
@@ -248,6 +249,11 @@ public final class ReplicationQueue {
         return bytesDone;
     }
 
+    /** As {@link #bytesDone}, but without optional tasks, and only since the queue last had no copies. */
+    public long owedBytesDone() {
+        return owedBytesDone;
+    }
+
     /** Starts no copy until {@link #resumeCopies}. Small tasks go on, because clients wait for them. */
     public void pauseCopies() {
         copiesPaused = true;
@@ -327,6 +333,9 @@ public final class ReplicationQueue {
 
     /** Runs beside the deliveries, because they must not wait for it. */
     private void updateBacklog() {
+        if (Backlog.copies(backlog) == 0) {
+            owedBytesDone = 0;
+        }
         if (waiting == 0) {
             backlog = List.of();
         } else if (!updatingBacklog && (waiting <= FEW || loop.nanoTime() - nextBacklogNanos >= 0)) {
@@ -484,6 +493,7 @@ public final class ReplicationQueue {
             failing.remove(target);
             copiesDone++;
             bytesDone += task.bytes();
+            owedBytesDone += optional.contains(task.kind()) ? 0 : task.bytes();
         } else {
             failing.add(target);
         }

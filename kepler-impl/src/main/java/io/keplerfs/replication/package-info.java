@@ -12,6 +12,7 @@
  *
  * an owner lacks a chunk: a put, a get or a repair job finds it
  *          → ChunkHandoff.hint → ReplicationQueue → ChunkHandoff → Bandwidth → ChunkClient.put ⇒ ChunkServer.put → Store
+ *          → CopyRates (for people who watch)
  * </pre>
  */
 @NullMarked

@@ -43,7 +43,13 @@ public enum MessageKind {
     /** Return or change the repair jobs of this node. */
     REPAIR(31),
     /** Return whether this node has all its copies and owes none. */
-    REDUNDANCY(32);
+    REDUNDANCY(32),
+    /** Return the disk, copies and traffic of this node, for people who watch the cluster. */
+    REPORT(34),
+    /** Chunks: return state, size and last check of your copies of these. */
+    CHUNK_COPIES(35),
+    /** Register: return the id of the version on your disk, for people. */
+    VERSION_HELD(36);
 
     private final int code;
 

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -96,6 +97,11 @@ public final class SwimMembership implements Membership {
     public Report report() {
         SwimRunner current = runner;
         return current == null ? Report.NONE : current.report();
+    }
+
+    @Override
+    public Optional<Duration> longestSuspicion() {
+        return Optional.ofNullable(runner).map(SwimRunner::longestSuspicion);
     }
 
     @Override

@@ -52,6 +52,7 @@ final class SwimRunner implements AutoCloseable {
     private final EnvelopeCodec codec;
     private final TcpExchanges exchanges;
     private final Datagrams datagrams;
+    private final SwimTimings timings;
     private final SwimProtocol protocol;
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
     private final AtomicInteger waitingPackets = new AtomicInteger();
@@ -81,7 +82,7 @@ final class SwimRunner implements AutoCloseable {
         AddressResolver resolver = new AddressResolver(nanoClock);
         this.seal = seal;
         codec = new EnvelopeCodec(seal, new DropLog(counters, nanoClock));
-        SwimTimings timings = SwimTimings.of(local.network(), local.probeInterval(), local.probeTimeout());
+        timings = SwimTimings.of(local.network(), local.probeInterval(), local.probeTimeout());
         protocol = new SwimProtocol(local, timings, host::card, codec, Set.of(), nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
@@ -112,6 +113,10 @@ final class SwimRunner implements AutoCloseable {
         Map<NodeId, Contact> contacts = new HashMap<>();
         index.forEach((id, each) -> each.contact(now).ifPresent(contact -> contacts.put(id, contact)));
         return new Membership.Report(stats.localHealth, contacts, SwimMetrics.of(counters, stats));
+    }
+
+    Duration longestSuspicion() {
+        return Duration.ofNanos(timings.longestSuspicionNanos(members.size()));
     }
 
     void use(Keyring keys) {

@@ -5,7 +5,6 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -42,10 +41,9 @@ final class DeathTimes {
         return sinceNanos.containsKey(id);
     }
 
-    List<NodeId> deadFor(Duration atLeast, View view, long nowNanos) {
-        return view.ids().stream()
-                .filter(this::isDead)
-                .filter(id -> nowNanos - sinceNanos.getOrDefault(id, nowNanos) >= atLeast.toNanos())
-                .toList();
+    /** Time until the member will have been dead for so long. Zero if it has been. */
+    Duration untilDeadFor(Duration limit, NodeId id, long nowNanos) {
+        Duration left = limit.minusNanos(nowNanos - sinceNanos.getOrDefault(id, nowNanos));
+        return left.isNegative() ? Duration.ZERO : left;
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.view;
 
+import com.google.common.collect.Maps;
+import io.keplerfs.monitor.Eviction;
 import io.keplerfs.ring.RingMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
@@ -89,15 +91,29 @@ final class NextView {
      * same time, it evicts none, because the cause is probably the network.
      */
     private Optional<NodeId> evictable(View current, long nowNanos) {
-        List<NodeId> dead = current.ids().stream().filter(deaths::isDead).toList();
-        boolean tooMany =
-                dead.size() * LARGEST_DEAD_FRACTION > current.members().size();
-        if ((tooMany && plantedBug != PlantedViewBug.EVICTS_BELOW_N) || wholeZoneIsDead(current, dead)) {
-            return Optional.empty();
-        }
-        return deaths.deadFor(policy.evictAfter(), current, nowNanos).stream()
-                .filter(id -> policy.allowsWithout(id, current) || plantedBug == PlantedViewBug.EVICTS_BELOW_N)
+        return evictions(current, nowNanos).entrySet().stream()
+                .filter(dead ->
+                        dead.getValue() instanceof Eviction.Due due && due.in().isZero())
+                .map(Map.Entry::getKey)
                 .findFirst();
+    }
+
+    /** What will happen to each dead member, in the order of the view. */
+    Map<NodeId, Eviction> evictions(View current, long nowNanos) {
+        List<NodeId> dead = current.ids().stream().filter(deaths::isDead).toList();
+        boolean careful = plantedBug != PlantedViewBug.EVICTS_BELOW_N;
+        boolean wholeZone = wholeZoneIsDead(current, dead);
+        return Maps.toMap(dead, id -> {
+            if (careful && !policy.allowsWithout(id, current)) {
+                return Eviction.Blocked.TOO_FEW_NODES;
+            } else if (careful
+                    && dead.size() * LARGEST_DEAD_FRACTION > current.members().size()) {
+                return Eviction.Blocked.TOO_MANY_DEAD;
+            }
+            return wholeZone
+                    ? Eviction.Blocked.WHOLE_ZONE
+                    : new Eviction.Due(deaths.untilDeadFor(policy.evictAfter(), id, nowNanos));
+        });
     }
 
     private static boolean wholeZoneIsDead(View current, List<NodeId> dead) {

@@ -3,6 +3,7 @@ package io.keplerfs.view;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.monitor.Eviction;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
@@ -128,6 +129,13 @@ public final class ViewProposer {
             tick();
         });
         return done;
+    }
+
+    /** What will happen to each dead member of the newest view. */
+    public Map<NodeId, Eviction> evictions() {
+        return views.ownership()
+                .map(known -> rules.evictions(known.newest(), loop.nanoTime()))
+                .orElse(Map.of());
     }
 
     private void tick() {

@@ -199,7 +199,8 @@ class BoundsTest {
                 return healthy("");
             }
         };
-        HttpGateway gateway = keep(HttpGateway.start(http.options(0, LIMITS), http.cluster, silentMembers, List::of));
+        HttpGateway gateway =
+                keep(HttpGateway.start(http.options(0, LIMITS), http.cluster, silentMembers, http.monitor, List::of));
 
         assertThat(keep(new Raw(new Socket("127.0.0.1", gateway.port())))
                         .say(LIVE)

@@ -75,6 +75,7 @@ class GatewayCloseTest {
                             http.options(port, GatewayLimits.defaults()),
                             http.cluster,
                             asked -> CompletableFuture.completedFuture(http.health),
+                            http.monitor,
                             List::of))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("127.0.0.1:" + port)

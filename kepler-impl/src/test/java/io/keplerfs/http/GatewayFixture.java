@@ -37,6 +37,7 @@ final class GatewayFixture implements AutoCloseable {
     static final Credentials ADMIN = Credentials.of("admin", "a".repeat(32));
 
     final FakeCluster cluster = new FakeCluster();
+    final FakeMonitor monitor = new FakeMonitor();
     final FakeKeys keys = new FakeKeys();
     final FakeBucket bucket = cluster.bucket("box");
     final List<Thread> threads = new CopyOnWriteArrayList<>();
@@ -59,7 +60,11 @@ final class GatewayFixture implements AutoCloseable {
     GatewayFixture(GatewayLimits limits) throws IOException {
         cluster.buckets.put("box", bucket);
         gateway = HttpGateway.start(
-                options(0, limits), cluster, asked -> CompletableFuture.completedFuture(health), () -> measures);
+                options(0, limits),
+                cluster,
+                asked -> CompletableFuture.completedFuture(health),
+                monitor,
+                () -> measures);
     }
 
     GatewayOptions options(int port, GatewayLimits limits) {

@@ -84,8 +84,11 @@ final class RealGateways implements AutoCloseable {
             request.header("Authorization", "Bearer " + key.bearerToken());
         }
         try (Response response = client.newCall(request.build()).execute()) {
+            boolean endless = "text/event-stream".equals(response.header("Content-Type"));
             return new Answer(
-                    response.code(), response.headers(), response.body().bytes());
+                    response.code(),
+                    response.headers(),
+                    endless ? new byte[0] : response.body().bytes());
         }
     }
 

@@ -18,8 +18,8 @@ class RightsOfRoutesTest {
     private static String needed(Endpoint endpoint, boolean reads) {
         return switch (endpoint) {
             case INDEX, ASSET, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
-            case METRICS, BUCKETS, CLUSTER, VIEW, REPAIR -> "a key";
-            case LISTING, CONFLICTS, OWNERS, FILE_CHUNKS, LINKS -> "read box";
+            case METRICS, BUCKETS, CLUSTER, EVENTS, VIEW, REPAIR -> "a key";
+            case LISTING, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
             case FILE, CONFLICT -> reads ? "read box" : "write box";
             case CHUNK -> "read *";
             case BUCKET -> "buckets box";

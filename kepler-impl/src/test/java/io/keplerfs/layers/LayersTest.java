@@ -65,11 +65,12 @@ class LayersTest {
         layers.put("memory", List.of("wire"));
         layers.put("access", List.of("loop", "wire"));
         layers.put("register", pure);
-        layers.put("view", with(pure, "register"));
+        layers.put("monitor", with(pure, "register"));
+        layers.put("view", with(pure, "register", "monitor"));
         layers.put("replication", with(pure, "register", "view"));
-        layers.put("repair", with(pure, "register", "view", "replication"));
+        layers.put("repair", with(pure, "register", "view", "replication", "monitor"));
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
-        layers.put("http", List.of("access", "wire"));
+        layers.put("http", List.of("access", "wire", "monitor"));
         layers.put("client", List.of("access", "wire", "listen", "tls"));
         return layers;
     }

@@ -1,0 +1,37 @@
+package io.keplerfs.replication;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.values.NodeId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/** Measures how fast this node sends copies to each other node. Thread-safe. */
+final class CopyRates {
+    /** Long enough to even out single chunks at a megabyte per second. */
+    private static final int WINDOW_SECONDS = 10;
+
+    /** Bytes for each receiver, by the second in which they arrived. */
+    @GuardedBy("this")
+    private final TreeMap<Long, Map<NodeId, Long>> seconds = new TreeMap<>();
+
+    synchronized void sent(NodeId receiver, long bytes, long nowNanos) {
+        seconds.computeIfAbsent(advanceTo(nowNanos), first -> new HashMap<>()).merge(receiver, bytes, Long::sum);
+    }
+
+    synchronized Map<NodeId, Long> bytesPerSecond(long nowNanos) {
+        Map<NodeId, Long> sums = new HashMap<>();
+        for (Map<NodeId, Long> second : seconds.headMap(advanceTo(nowNanos)).values()) {
+            second.forEach((receiver, bytes) -> sums.merge(receiver, bytes / WINDOW_SECONDS, Long::sum));
+        }
+        return sums;
+    }
+
+    /** Forgets what is older than the window, and returns the running second. */
+    private synchronized long advanceTo(long nowNanos) {
+        long second = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
+        seconds.headMap(second - WINDOW_SECONDS).clear();
+        return second;
+    }
+}
