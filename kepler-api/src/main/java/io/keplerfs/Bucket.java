@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,8 @@ public interface Bucket {
     }
 
     /**
-     * Writes a copy of a local file. Outcomes are those of {@link #put(String, byte[], PutOptions)}.
+     * Writes a copy of a local file. Outcomes are those of {@link #put(String, byte[], PutOptions)}. A remote client sends a file
+     * above 64 MiB {@linkplain PartUpload#completeFrom in parts}, unless the put is fast.
      *
      * @throws IOException if the local file cannot be read. Then nothing becomes visible
      */
@@ -109,6 +111,49 @@ public interface Bucket {
      * puts at a time. Further ones wait in a remote client, and fail with {@link UnavailableException} on an embedded node.
      */
     CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options);
+
+    /**
+     * Copies a file within this bucket. No byte moves, and the copy takes no room. This is a {@link #join} of one whole piece, which
+     * also copies between buckets.
+     */
+    default FileInfo copy(String from, String to, PutOptions options) throws KeplerException {
+        return join(to, List.of(Piece.of(name(), from)), options);
+    }
+
+    /** Async twin of {@link #copy}. */
+    default CompletableFuture<FileInfo> copyAsync(String from, String to, PutOptions options) {
+        return joinAsync(to, List.of(Piece.of(name(), from)), options);
+    }
+
+    /**
+     * Writes a file out of stored bytes. It shares their chunks, and stays whole if the sources are deleted. Only the chunks in which a
+     * range begins or ends are stored anew. Outcomes are those of {@link #put(String, byte[], PutOptions)}.
+     *
+     * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others.
+     *
+     * @param pieces 1 to {@value PartUpload#MAX_PARTS} pieces of any buckets
+     * @throws NotFoundException if a source does not exist, or has another version than its piece names
+     * @throws InvalidRequestException if a range does not lie within its file, or for {@link Durability#FAST}
+     */
+    default FileInfo join(String key, List<Piece> pieces, PutOptions options) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).joinAsync(key, pieces, options));
+    }
+
+    /** Async twin of {@link #join}. */
+    CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options);
+
+    /** Begins a file that arrives in parts of any size. See {@link PartUploads#begin}. */
+    default PartUpload beginParts(String key, PutOptions options) throws KeplerException {
+        return partUploads().begin(key, Optional.empty(), options);
+    }
+
+    /** Async twin of {@link #beginParts}. */
+    default CompletableFuture<PartUpload> beginPartsAsync(String key, PutOptions options) {
+        return partUploads().beginAsync(key, Optional.empty(), options);
+    }
+
+    /** Uploads that survive a lost connection, a dead node and a restart of their sender. */
+    PartUploads partUploads();
 
     /**
      * Reads a small file into memory.

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param contentType media type that the writer gave, or {@value #DEFAULT_CONTENT_TYPE}
  * @param metadata pairs that the writer gave, with names in lower case
  * @param modifiedAt time of the write in milliseconds, by the clocks of the nodes
- * @param receipt says where the write is durable. Present only in the result of a put
+ * @param receipt says where the write is durable. Present only in the result of a write. A repeated
+ *     {@link PartUpload#complete} has none if the node of the first one has died
  */
 public record FileInfo(
         String bucket,

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What every bucket does, embedded or remote. */
-public abstract class BucketContract {
+public abstract class BucketContract extends JoinContract {
     private static final Duration TEN_SECONDS = Duration.ofSeconds(10);
     private static final byte[] OLD = {1, 2, 3};
 
@@ -43,9 +43,6 @@ public abstract class BucketContract {
     private Path directory;
 
     private Bucket bucket;
-
-    /** A running cluster, whose files may stay from test to test. */
-    protected abstract KeplerCluster cluster();
 
     @BeforeEach
     void createBucket() throws IOException {

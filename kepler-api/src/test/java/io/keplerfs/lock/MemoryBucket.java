@@ -11,6 +11,8 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -21,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -143,6 +146,16 @@ final class MemoryBucket implements Bucket {
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
         throw new UnsupportedOperationException("leases list nothing");
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+        throw new UnsupportedOperationException("joins are tested with real nodes");
+    }
+
+    @Override
+    public PartUploads partUploads() {
+        throw new UnsupportedOperationException("parts are tested with real nodes");
     }
 
     @Override

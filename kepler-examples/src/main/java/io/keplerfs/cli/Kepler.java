@@ -1,5 +1,8 @@
 package io.keplerfs.cli;
 
+import io.keplerfs.cli.commands.CpCommand;
+import io.keplerfs.cli.commands.MvCommand;
+import io.keplerfs.cli.commands.UploadsCommand;
 import io.keplerfs.cli.bench.BenchCommand;
 import io.keplerfs.cli.commands.AccessCommand;
 import io.keplerfs.cli.commands.BackupCommand;
@@ -93,7 +96,7 @@ public final class Kepler implements Runnable {
                         new PutCommand(environment),
                         new GetCommand(environment),
                         new LsCommand(environment),
-                        new RmCommand(environment),
+                        new CpCommand(environment), new MvCommand(environment), new RmCommand(environment), new UploadsCommand(environment),
                         new StatCommand(environment),
                         new ConflictsCommand(environment),
                         new LockCommand(environment),

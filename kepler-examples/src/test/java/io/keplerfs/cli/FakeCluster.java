@@ -1,5 +1,7 @@
 package io.keplerfs.cli;
 
+import io.keplerfs.Piece;
+import io.keplerfs.PartUploads;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
@@ -346,6 +348,16 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         }
 
         @Override
+public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+throw new UnsupportedOperationException("joins are tested with real nodes");
+}
+
+@Override
+public PartUploads partUploads() {
+throw new UnsupportedOperationException("parts are tested with real nodes");
+}
+
+@Override
         public Conflicts conflicts() {
             return new FakeConflicts(name);
         }

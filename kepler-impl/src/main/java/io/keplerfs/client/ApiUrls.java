@@ -84,6 +84,18 @@ final class ApiUrls {
         return withKey("v1/files/" + checkedBucket(bucket) + "/", key);
     }
 
+    static HttpUrl copies() {
+        return path("v1/copies");
+    }
+
+    static HttpUrl uploads(String bucket) {
+        return path("v1/uploads/" + checkedBucket(bucket));
+    }
+
+    static HttpUrl upload(String bucket, String key) {
+        return withKey("v1/uploads/" + checkedBucket(bucket) + "/", key);
+    }
+
     static HttpUrl owners(String bucket, String key) {
         return withKey("v1/owners/" + checkedBucket(bucket) + "/", key);
     }
@@ -136,7 +148,7 @@ final class ApiUrls {
         return bucket;
     }
 
-    private static void check(String key) {
+    static void check(String key) {
         int bytes = PercentEncoding.utf8(key).length;
         if (bytes < 1 || bytes > MAX_KEY_BYTES) {
             throw new IllegalArgumentException(

@@ -69,7 +69,7 @@ record ProblemResponse(String type, String detail) {
                 fromGateway
                         ? new PreconditionFailedException(message, storedToken(response), null)
                         : otherError(request, response, message);
-            case 400, 411, 413, 414, 415, 416, 417, 431 -> new InvalidRequestException(message);
+            case 400, 409, 411, 413, 414, 415, 416, 417, 431 -> new InvalidRequestException(message);
             case 503 -> new UnavailableException(message, retryAfter(response), null);
             case 507 ->
                 fromGateway ? UnavailableException.noSpace(message, null) : otherError(request, response, message);

@@ -1,15 +1,23 @@
 package io.keplerfs.client;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
 import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -19,12 +27,17 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads and writes the files of one bucket over HTTP. Thread-safe. */
 record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         implements Bucket, Waiting.Direct<Bucket> {
+    /** Sending a smaller file again costs less than the round trips of parts. */
+    private static final long PARTS_ABOVE_BYTES = 64 << 20;
+
     @Override
     public Bucket direct() {
         return new RemoteBucket(name, requests, client.direct());
@@ -38,7 +51,10 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public FileInfo put(String key, Path source, PutOptions options) throws IOException {
         if (Files.isRegularFile(source) && Files.size(source) > 0) {
-            return send(key, new FileBody(source, options.progress()), options);
+            Optional<PartUpload> upload = beginIfLarge(key, Files.size(source), options);
+            return upload.isPresent()
+                    ? upload.get().completeFrom(source, options)
+                    : send(key, new FileBody(source, options.progress()), options);
         }
         // A pipe or a file of the kernel has no length, so it is read to its end.
         return Bucket.super.put(key, source, options);
@@ -64,6 +80,61 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     public CompletableFuture<FileInfo> putAsync(String key, byte[] content, PutOptions options) {
         Callable<FileInfo> put = () -> send(key, new BytesBody(content, options.progress()), options);
         return options.progress() == ProgressListener.NONE ? client.async(put) : client.asyncUpload(put);
+    }
+
+    /** Also empty if the cluster takes no parts now, as during a rolling update. A plain put needs fewer nodes. */
+    private Optional<PartUpload> beginIfLarge(String key, long sizeBytes, PutOptions options) throws KeplerException {
+        try {
+            return sizeBytes > PARTS_ABOVE_BYTES && options.durability() != Durability.FAST
+                    ? Optional.of(partUploads().begin(key, Optional.of(new PartLayout(sizeBytes)), options))
+                    : Optional.empty();
+        } catch (UnavailableException noParts) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+        return client.write(() -> join(key, new JsonObject(), pieces, options), ResponseJson::fileInfo);
+    }
+
+    /** @param to names the part, if the target is one */
+    GatewayRequest join(String key, JsonObject to, List<Piece> pieces, PutOptions options)
+            throws InvalidRequestException {
+        String what = "copy to " + name + "/" + key;
+        JsonObject body = RequestFactory.checked(what, unused -> {
+            JsonArray from = new JsonArray();
+            pieces.forEach(piece -> from.add(json(piece)));
+            JsonObject json = new JsonObject();
+            json.add("from", from);
+            json.add("to", withNames(to, name, key));
+            json.addProperty("contentType", options.contentType());
+            return json;
+        });
+        return requests.store(what, ApiUrls::copies, RequestFactory.body(body), options);
+    }
+
+    private static JsonObject json(Piece piece) {
+        JsonObject json = withNames(new JsonObject(), piece.bucket(), piece.key());
+        piece.version().ifPresent(version -> json.addProperty("version", version.toString()));
+        json.addProperty("offset", piece.offset());
+        if (piece.length() != Piece.TO_END) {
+            json.addProperty("length", piece.length());
+        }
+        return json;
+    }
+
+    /** Checks the key, because one without a UTF-8 form would arrive as the name of another file. */
+    private static JsonObject withNames(JsonObject json, String bucket, String key) {
+        ApiUrls.check(key);
+        json.addProperty("bucket", bucket);
+        json.addProperty("key", key);
+        return json;
+    }
+
+    @Override
+    public PartUploads partUploads() {
+        return new RemotePartUploads(this, requests, client.ordinary());
     }
 
     private FileInfo send(String key, UploadBody body, PutOptions options) throws IOException {

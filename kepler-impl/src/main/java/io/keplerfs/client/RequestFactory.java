@@ -157,7 +157,7 @@ final class RequestFactory {
                 "sign a link", request(ApiUrls.links()).post(body(file)).build(), PutOptions.DEFAULT_TIMEOUT);
     }
 
-    private static RequestBody body(JsonObject json) {
+    static RequestBody body(JsonObject json) {
         return RequestBody.create(json.toString(), MediaType.get("application/json"));
     }
 
@@ -230,6 +230,23 @@ final class RequestFactory {
                 what -> read(what, page(ApiUrls.conflicts(bucket), options).build()));
     }
 
+    GatewayRequest uploads(String bucket, ListOptions options) throws InvalidRequestException {
+        return harmless(
+                "list uploads of " + bucket,
+                "GET",
+                () -> page(ApiUrls.uploads(bucket), options)
+                        .removeAllQueryParameters("delimiter")
+                        .build());
+    }
+
+    /** A request without a body that changes no file, and that any gateway may get again. */
+    GatewayRequest harmless(String name, String method, Supplier<HttpUrl> url) throws InvalidRequestException {
+        return checked(
+                name,
+                what -> GatewayRequest.read(
+                        what, request(url.get()).method(method, null).build(), PutOptions.DEFAULT_TIMEOUT));
+    }
+
     private static HttpUrl.Builder page(HttpUrl list, ListOptions options) {
         HttpUrl.Builder url = list.newBuilder();
         parameter(url, "prefix", options.prefix());
@@ -278,8 +295,14 @@ final class RequestFactory {
     }
 
     GatewayRequest put(String bucket, String key, UploadBody body, PutOptions options) throws InvalidRequestException {
+        return store("put " + bucket + "/" + key, () -> ApiUrls.file(bucket, key), body, options);
+    }
+
+    /** A write with the options of a put: a PUT of content, or a POST of JSON, which has a content type of its own. */
+    GatewayRequest store(String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
+            throws InvalidRequestException {
         VersionId version = options.version().orElseGet(this::newVersion);
-        return checked("put " + bucket + "/" + key + " v" + version, what -> {
+        return checked(name + " v" + version, what -> {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
             headers.add("Content-Type", options.contentType());
             FileHeaders.addMetadata(options.metadata(), headers);
@@ -287,13 +310,20 @@ final class RequestFactory {
             if (options.onlyIfAbsent()) {
                 headers.add("If-None-Match", "*");
             }
-            if (body.contentLength() < 0 || body.contentLength() >= EXPECT_FROM_BYTES) {
+            if (body instanceof UploadBody content
+                    && (content.contentLength() < 0 || content.contentLength() >= EXPECT_FROM_BYTES)) {
                 headers.add("Expect", "100-continue");
             }
-            HttpUrl.Builder url = ApiUrls.file(bucket, key).newBuilder();
+            HttpUrl.Builder url = target.get().newBuilder();
             parameter(url, "durability", options.durability().word());
             return GatewayRequest.write(
-                    what, request(url, headers).put(body).build(), version, true, options.timeout());
+                    what,
+                    request(url, headers)
+                            .method(body instanceof UploadBody ? "PUT" : "POST", body)
+                            .build(),
+                    version,
+                    true,
+                    options.timeout());
         });
     }
 
@@ -406,8 +436,7 @@ final class RequestFactory {
     }
 
     /** Builds a request, and refuses arguments that are invalid. */
-    private static GatewayRequest checked(String what, Function<String, GatewayRequest> builder)
-            throws InvalidRequestException {
+    static <T> T checked(String what, Function<String, T> builder) throws InvalidRequestException {
         try {
             return builder.apply(what);
         } catch (IllegalArgumentException wrong) {

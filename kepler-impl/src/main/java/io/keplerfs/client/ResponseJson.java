@@ -13,6 +13,10 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PartUploadPage;
 import io.keplerfs.Receipt;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.MetadataBackup;
@@ -64,6 +68,45 @@ final class ResponseJson {
                         list(page, "files", ResponseJson::fileInfo),
                         texts(page, "commonPrefixes"),
                         optional(page, "next").map(JsonElement::getAsString)));
+    }
+
+    static PartUploadPage uploadPage(Response response) throws IOException {
+        return parsed(
+                response,
+                page -> new PartUploadPage(
+                        list(page, "uploads", ResponseJson::upload),
+                        optional(page, "next").map(JsonElement::getAsString)));
+    }
+
+    static PartUploadInfo upload(Response response) throws IOException {
+        return parsed(response, ResponseJson::upload);
+    }
+
+    private static PartUploadInfo upload(JsonObject upload) {
+        return new PartUploadInfo(
+                text(upload, "key"),
+                text(upload, "upload"),
+                PartUploadInfo.State.valueOf(text(upload, "state").toUpperCase(Locale.ROOT)),
+                optional(upload, "sizeBytes").map(size -> new PartLayout(size.getAsLong())),
+                text(upload, "contentType"),
+                pairs(field(upload, "metadata").getAsJsonObject()),
+                Instant.parse(text(upload, "expiresAt")));
+    }
+
+    static List<PartInfo> parts(Response response) throws IOException {
+        return parsed(response, upload -> list(upload, "details", ResponseJson::part));
+    }
+
+    static PartInfo part(Response response) throws IOException {
+        return parsed(response, ResponseJson::part);
+    }
+
+    private static PartInfo part(JsonObject part) {
+        return new PartInfo(
+                field(part, "part").getAsInt(),
+                field(part, "sizeBytes").getAsLong(),
+                text(part, "tag"),
+                optional(part, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())));
     }
 
     static ConflictPage conflictPage(Response response) throws IOException {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hands out a fixed number of permits. Callers that find none free are served in turn and block no thread. Thread-safe. */
@@ -39,6 +40,14 @@ public final class AsyncSemaphore {
         Loop.Timer timer = loop.schedule(timeout, () -> timeOut(acquired, timeout));
         acquired.whenComplete((permit, failure) -> timer.cancel());
         return acquired;
+    }
+
+    /** Starts the work when it has a permit, which is free again when the work has ended. */
+    <T> CompletableFuture<T> inTurn(Loop loop, Duration timeout, Supplier<CompletableFuture<T>> work) {
+        CompletableFuture<@Nullable Void> turn = acquire(loop, timeout);
+        // The loop passes the turn on. Otherwise a queue of callers that fail at once would overflow the stack.
+        return turn.thenCompose(mine -> work.get())
+                .whenComplete((result, failure) -> turn.thenRun(() -> loop.execute(this::release)));
     }
 
     private void timeOut(CompletableFuture<@Nullable Void> acquired, Duration timeout) {

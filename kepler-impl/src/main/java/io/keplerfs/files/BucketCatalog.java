@@ -42,6 +42,9 @@ final class BucketCatalog {
 
     /** Completes with the bucket. Fails with {@link NotFoundException}, which names the call that would create it. */
     CompletableFuture<BucketRecord> require(String bucket, Duration timeout) {
+        if (bucket.startsWith(PartUploadName.PARTS)) {
+            return CompletableFuture.completedFuture(BucketRecord.UNRECORDED);
+        }
         Cached cached = cache.get(bucket);
         if (cached != null && node.loop().nanoTime() - cached.atNanos() < CACHE_TIME.toNanos()) {
             return CompletableFuture.completedFuture(cached.record());
@@ -63,7 +66,7 @@ final class BucketCatalog {
         return require(bucket, timeout)
                 // Only an empty bucket can be deleted. So none of its files is committed, whichever register is asked.
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
-                        ? CompletableFuture.completedFuture(new BucketRecord(0, BucketRecord.DEFAULT_SHARDS))
+                        ? CompletableFuture.completedFuture(BucketRecord.UNRECORDED)
                         : CompletableFuture.failedFuture(failure));
     }
 

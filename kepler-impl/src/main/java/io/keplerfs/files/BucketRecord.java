@@ -23,6 +23,9 @@ record BucketRecord(long createdMillis, int shards) {
     /** Spreads the manifests of a bucket over up to 16 sets of owners. A listing asks each of them. */
     static final int DEFAULT_SHARDS = 16;
 
+    /** Stands for a bucket that has no record, because it was deleted or belongs to uploads in parts. */
+    static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS);
+
     private static final int FORMAT = 1;
 
     byte[] toBytes() {
@@ -36,6 +39,11 @@ record BucketRecord(long createdMillis, int shards) {
             throw new MalformedMessageException("bucket record format " + format + ", this version reads " + FORMAT);
         }
         return new BucketRecord(in.int64(), in.uint());
+    }
+
+    /** Whether the register holds a manifest. Of the reserved buckets, only those of parts do. */
+    static boolean holdsManifest(RegisterKey key) {
+        return !key.bucket().startsWith("$") || PartUploadName.isPart(key);
     }
 
     static RegisterKey registerOf(String bucket) {

@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.values.ChunkId;
 import java.util.Arrays;
 
@@ -22,28 +21,8 @@ final class ChunkIdList {
         return count;
     }
 
-    ChunkId id(int index) {
-        return ChunkId.ofHash(ids(index, index + 1));
-    }
-
     /** Copies the ids from one index to another. */
     byte[] ids(int from, int to) {
         return Arrays.copyOfRange(ids, from * ChunkId.BYTES, to * ChunkId.BYTES);
-    }
-
-    ChunkRef ref(int index, int chunkSize, long fileSize) {
-        return ref(ids, index, index, chunkSize, fileSize);
-    }
-
-    /**
-     * The chunk of one entry.
-     *
-     * @param ids chunk ids one after the other
-     * @param at index of the entry in {@code ids}
-     * @param index index of the chunk in the file
-     */
-    static ChunkRef ref(byte[] ids, int at, long index, int chunkSize, long fileSize) {
-        byte[] hash = Arrays.copyOfRange(ids, at * ChunkId.BYTES, (at + 1) * ChunkId.BYTES);
-        return new ChunkRef(ChunkId.ofHash(hash), (int) Math.min(chunkSize, fileSize - index * chunkSize));
     }
 }

@@ -1,67 +1,123 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.replication.ChunkRef;
+import io.keplerfs.ring.Ring;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
-import io.keplerfs.values.ChunkId;
-import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the chunk that holds a given byte of a file. The manifest of a very large file names index chunks, which list the
- * chunks with the data. They are fetched as needed. Not thread-safe.
+ * Finds the chunks of a file, and the one that holds a given byte. The {@linkplain ChunkPage pages} of a very large file are in
+ * index chunks, which are fetched as needed. Futures fail like the read of a chunk. Not thread-safe.
  */
 final class ChunkOffsets {
     private final NodeContext node;
-    private final Manifest manifest;
+    private final List<ChunkPage> pages;
     private final Pin pin;
     private final GetOptions options;
-    private int loadedIndex = -1;
-    private @Nullable CompletableFuture<byte[]> loadedIds;
+
+    /** The page of the last byte that was looked for. */
+    private @Nullable OpenPage open;
+
+    /** A chunk, and the place of its first byte in the file. */
+    record Placed(ChunkRef chunk, long offset) {
+        long end() {
+            return offset + chunk.sizeBytes();
+        }
+    }
+
+    private record OpenPage(ChunkPage page, CompletableFuture<LongFunction<Placed>> finder) {}
 
     ChunkOffsets(NodeContext node, Manifest manifest, Pin pin, GetOptions options) {
         this.node = node;
-        this.manifest = manifest;
+        this.pages = ChunkPage.of(manifest);
         this.pin = pin;
         this.options = options;
     }
 
-    int chunkSize() {
-        if (manifest.content() instanceof Manifest.Chunks chunks) {
-            return chunks.chunkSize();
-        } else if (manifest.content() instanceof Manifest.Tree tree) {
-            return tree.chunkSize();
-        }
-        throw new IllegalStateException("an inline file has no chunks");
+    List<ChunkPage> pages() {
+        return pages;
     }
 
-    /** The chunk that holds this byte. Fails like a read of a chunk. */
-    CompletableFuture<ChunkRef> chunkAt(long offset) {
-        long chunkIndex = offset / chunkSize();
-        if (manifest.content() instanceof Manifest.Chunks chunks) {
-            return ref(chunks.ids(), (int) chunkIndex, chunkIndex);
-        }
-        Manifest.Tree tree = (Manifest.Tree) manifest.content();
-        return ids(tree, (int) (chunkIndex / tree.idsPerIndex()))
-                .thenCompose(ids -> ref(ids, (int) (chunkIndex % tree.idsPerIndex()), chunkIndex));
+    CompletableFuture<List<ChunkRef>> chunksOf(ChunkPage page) {
+        return page.index()
+                .map(index -> node.readChunk(index, pin, 0, index.sizeBytes(), true, options.timeout())
+                        .thenApply(page.decoder()))
+                .orElseGet(() -> completedFuture(page.chunksInManifest()));
     }
 
-    private CompletableFuture<byte[]> ids(Manifest.Tree tree, int index) {
-        CompletableFuture<byte[]> ids = loadedIds;
-        if (ids == null || index != loadedIndex) {
-            ids = load(indexChunk(tree, index));
-            loadedIds = ids;
-            loadedIndex = index;
+    /** The chunk that holds this byte. The future is done unless an index chunk is on its way. */
+    CompletableFuture<Placed> chunkAt(long offset) {
+        OpenPage known = open;
+        if (known == null
+                || offset < known.page().offset()
+                || offset >= known.page().end()) {
+            Optional<ChunkPage> page =
+                    pages.stream().filter(each -> offset < each.end()).findFirst();
+            if (page.isEmpty()) {
+                return failedFuture(corrupt(offset));
+            }
+            known = new OpenPage(page.get(), chunksOf(page.get()).thenCompose(chunks -> finder(page.get(), chunks)));
+            open = known;
         }
-        return ids;
+        return known.finder().thenApply(finder -> finder.apply(offset));
+    }
+
+    private CompletableFuture<LongFunction<Placed>> finder(ChunkPage page, List<ChunkRef> chunks) {
+        long[] starts = new long[chunks.size()];
+        long end = page.offset();
+        for (int at = 0; at < starts.length; at++) {
+            starts[at] = end;
+            end += chunks.get(at).sizeBytes();
+        }
+        if (end != page.end()) {
+            return failedFuture(corrupt(end));
+        }
+        return completedFuture(offset -> {
+            int found = Arrays.binarySearch(starts, offset);
+            int at = found >= 0 ? found : -found - 2;
+            return new Placed(chunks.get(at), starts[at]);
+        });
+    }
+
+    private CorruptFileException corrupt(long offset) {
+        return new CorruptFileException(
+                "the chunks of " + pin.bucket() + "/" + pin.key() + " do not fit its size at byte " + offset);
+    }
+
+    /** The data chunks from this number on, counted from 0. */
+    CompletableFuture<List<ChunkRef>> chunks(long from, int limit) {
+        int begun =
+                (int) pages.stream().filter(page -> page.firstChunk() <= from).count();
+        List<ChunkPage> needed = pages.stream()
+                .skip(Math.max(0, begun - 1))
+                .filter(page -> page.firstChunk() - limit < from)
+                .toList();
+        List<ChunkRef> found = new ArrayList<>();
+        return node.loop()
+                .forEach(
+                        needed,
+                        page -> chunksOf(page)
+                                .thenAccept(chunks -> chunks.stream()
+                                        .skip(Math.max(0, from - page.firstChunk()))
+                                        .limit(limit - found.size())
+                                        .forEach(found::add)))
+                .thenApply(done -> found);
     }
 
     /**
@@ -69,75 +125,39 @@ final class ChunkOffsets {
      * those that one index chunk lists.
      */
     int parts() {
-        return manifest.content() instanceof Manifest.Tree tree ? 1 + tree.indexIds().length / ChunkId.BYTES : 1;
+        return 1 + (int) pages.stream().filter(page -> page.index().isPresent()).count();
     }
 
-    /** The chunks of one part, from 0. Fails like a read of a chunk. */
+    /** The chunks of one part, from 0. */
     CompletableFuture<List<ChunkRef>> part(int part) {
-        if (manifest.content() instanceof Manifest.Chunks chunks) {
-            return CompletableFuture.completedFuture(refs(chunks.ids(), 0));
-        } else if (!(manifest.content() instanceof Manifest.Tree tree)) {
-            return CompletableFuture.completedFuture(List.of());
-        } else if (part == 0) {
-            return CompletableFuture.completedFuture(IntStream.range(0, parts() - 1)
-                    .mapToObj(index -> indexChunk(tree, index))
-                    .toList());
-        } else {
-            return ids(tree, part - 1).thenApply(ids -> refs(ids, (long) (part - 1) * tree.idsPerIndex()));
-        }
+        return part > 0
+                ? chunksOf(pages.get(part - 1))
+                : completedFuture(pages.stream()
+                        .flatMap(page -> page.index().map(List::of).orElseGet(page::chunksInManifest).stream())
+                        .toList());
     }
 
-    /** Hints that bring every chunk to all its owners, index chunks included. An owner that has the chunk refuses the copy. */
-    CompletableFuture<List<QueueRow>> hints(Ownership ownership) {
-        return hints(0, ownership, new ArrayList<>());
+    /** Passes on all chunks that the file needs, index chunks included, some at a time. The step runs on the loop. */
+    CompletableFuture<Void> forAll(Function<List<ChunkRef>, CompletableFuture<?>> step) {
+        return node.loop()
+                .forEach(
+                        IntStream.range(0, parts()).boxed().toList(),
+                        part -> node.loop().onLoop(part(part)).thenCompose(step::apply));
     }
 
-    private CompletableFuture<List<QueueRow>> hints(int part, Ownership ownership, List<QueueRow> tasks) {
-        if (part == parts()) {
-            return CompletableFuture.completedFuture(tasks);
-        }
-        return part(part).thenCompose(chunks -> {
-            chunks.forEach(chunk -> addHints(chunk, ownership, tasks));
-            return hints(part + 1, ownership, tasks);
-        });
-    }
-
-    private List<ChunkRef> refs(byte[] ids, long firstIndex) {
-        return IntStream.range(0, ids.length / ChunkId.BYTES)
-                .mapToObj(at -> ChunkIdList.ref(ids, at, firstIndex + at, chunkSize(), manifest.sizeBytes()))
-                .toList();
-    }
-
-    private void addHints(ChunkRef chunk, Ownership ownership, List<QueueRow> tasks) {
-        List<NodeId> owners =
-                ownership.newest().ring().owners(ownership.newest().ring().partitionOf(chunk.id()));
-        tasks.addAll(node.chunkHandoff()
-                .hints(chunk, pin, owners, Priority.UNDER_REPLICATED, "upload that broke off at its end"));
-    }
-
-    private CompletableFuture<ChunkRef> ref(byte[] ids, int at, long chunkIndex) {
-        if ((at + 1) * ChunkId.BYTES > ids.length) {
-            return CompletableFuture.failedFuture(new CorruptFileException(pin.bucket() + "/" + pin.key() + " of "
-                    + manifest.sizeBytes() + " bytes names no chunk " + chunkIndex));
-        }
-        return CompletableFuture.completedFuture(
-                ChunkIdList.ref(ids, at, chunkIndex, chunkSize(), manifest.sizeBytes()));
-    }
-
-    private ChunkRef indexChunk(Manifest.Tree tree, int index) {
-        long chunks = (manifest.sizeBytes() + tree.chunkSize() - 1) / tree.chunkSize();
-        long idsHere = Math.min(tree.idsPerIndex(), chunks - (long) index * tree.idsPerIndex());
-        int bytes = (int) idsHere * ChunkId.BYTES;
-        return new ChunkRef(
-                ChunkIdList.ref(tree.indexIds(), index, 0, bytes, bytes).id(), bytes);
-    }
-
-    private CompletableFuture<byte[]> load(ChunkRef chunk) {
-        return node.readChunk(chunk, pin, 0, chunk.sizeBytes(), true, options.timeout())
-                .thenApply(loaded -> {
-                    byte[] ids = new byte[loaded.remaining()];
-                    loaded.get(ids);
-                    return ids;
-                });
+    /** Passes on hints that bring every chunk to all its owners, some at a time. An owner that has the chunk refuses the copy. */
+    CompletableFuture<Void> hintAll(
+            Ownership ownership,
+            Priority priority,
+            String reason,
+            Function<List<QueueRow>, CompletableFuture<?>> queue) {
+        Ring ring = ownership.newest().ring();
+        return forAll(chunks ->
+                queue.apply(chunks.stream()
+                        .flatMap(chunk -> node
+                                .chunkHandoff()
+                                .hints(chunk, pin, ring.owners(ring.partitionOf(chunk.id())), priority, reason)
+                                .stream())
+                        .toList()));
     }
 }

@@ -13,33 +13,33 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.wire.PushedStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** Serves a bucket from this node. Thread-safe. */
 final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
     private final String name;
     private final NodeContext node;
     private final FileServices services;
-    private final ApplicationCalls calls;
+    private final StreamCalls streams;
     private final AsyncCalls async;
 
     EmbeddedBucket(String name, NodeContext node, FileServices services, AsyncCalls async) {
         this.name = name;
         this.node = node;
         this.services = services;
-        this.calls = node.calls();
+        this.streams = new StreamCalls(node, async, services.workerUploadPermits());
         this.async = async;
     }
 
@@ -55,11 +55,7 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public FileInfo put(String key, InputStream content, PutOptions options) throws IOException {
-        check(key, options);
-        UploadSource source = UploadSource.onCaller(name + "/" + key, content, options.progress(), calls);
-        return calls.run(
-                calls.writing(source.commit()),
-                () -> source.waitFor(services.writer().put(name, key, source, options)));
+        return streams.onCaller(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -75,23 +71,7 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options) {
-        if (content instanceof PushedStream pushed) {
-            return putWithoutWaiting(key, pushed, options, pushed::whenReadable);
-        }
-        UploadSource source = onWorker(key, content, options, node.workers().blocking());
-        return async.upload(source, () -> {
-            check(key, options);
-            if (!services.workerUploadPermits().tryAcquire()) {
-                return CompletableFuture.failedFuture(
-                        new UnavailableException(
-                                "this node reads the streams of " + FileServices.MOST_WORKER_UPLOADS
-                                        + " async puts already. Wait for one of them, or call put, which reads on your own thread"));
-            }
-            return services.writer()
-                    .put(name, key, source, options)
-                    .whenComplete(
-                            (done, failure) -> services.workerUploadPermits().release());
-        });
+        return streams.onWorker(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -102,11 +82,12 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         }
         if (content.length > node.limits().inlineLimitBytes()) {
             // Reading an array never blocks, so any number of these puts can wait for their turn.
-            return putWithoutWaiting(
-                    key,
+            return streams.on(
+                    node.workers().hashing(),
+                    name + "/" + key,
                     new ByteArrayInputStream(content),
                     options,
-                    node.workers().hashing());
+                    putOf(key, options));
         }
         return async.write(services.writer().version(options.version()), version -> {
             check(key, options);
@@ -114,14 +95,27 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         });
     }
 
-    /** Puts content for which no thread has to wait. */
-    private CompletableFuture<FileInfo> putWithoutWaiting(
-            String key, InputStream content, PutOptions options, Executor reader) {
-        UploadSource source = onWorker(key, content, options, reader);
-        return async.upload(source, () -> {
+    private StreamCalls.Put<FileInfo> putOf(String key, PutOptions options) {
+        return source -> {
             check(key, options);
             return services.writer().put(name, key, source, options);
+        };
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+        List<Piece> fixed = List.copyOf(pieces);
+        return async.write(services.writer().version(options.version()), version -> {
+            FileJoiner.refuseFast(options);
+            check(key, options);
+            NameRules.checkPieces(fixed);
+            return services.joiner().join(name, key, fixed, options.isRetry() ? options : options.withVersion(version));
         });
+    }
+
+    @Override
+    public PartUploads partUploads() {
+        return new EmbeddedPartUploads(name, node, services, async.ordinary());
     }
 
     /** A stream does not tell its length, but the progress function should hear it. */
@@ -130,11 +124,6 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         return progress == ProgressListener.NONE
                 ? options
                 : options.withProgress((done, unknown) -> progress.onProgress(done, totalBytes));
-    }
-
-    /** @param reader reads the content */
-    private UploadSource onWorker(String key, InputStream content, PutOptions options, Executor reader) {
-        return UploadSource.onWorker(name + "/" + key, content, options.progress(), calls, reader);
     }
 
     private void check(String key, PutOptions options) throws InvalidRequestException {

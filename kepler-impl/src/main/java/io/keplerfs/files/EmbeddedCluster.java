@@ -226,7 +226,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return change(name, version, remove)
                 .thenCompose(done -> missing.get()
                         ? CompletableFuture.failedFuture(BucketCatalog.missing(name))
-                        : CompletableFuture.completedFuture(null));
+                        : new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")));
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,30 +78,9 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */
     public CompletableFuture<List<ChunkId>> chunks(long from, int limit) {
-        if (manifest.content() instanceof Manifest.Inline) {
-            return CompletableFuture.completedFuture(List.of());
-        }
-        ChunkOffsets offsets = new ChunkOffsets(node, manifest, pin(), options);
-        return chunks(offsets, from, limit, new ArrayList<>());
-    }
-
-    private CompletableFuture<List<ChunkId>> chunks(ChunkOffsets offsets, long first, int limit, List<ChunkId> found) {
-        long count = (info.sizeBytes() + offsets.chunkSize() - 1) / offsets.chunkSize();
-        CompletableFuture<List<ChunkId>> done = CompletableFuture.completedFuture(found);
-        // Only the first chunk of an index chunk is waited for. A thousand others must not become a thousand stack
-        // frames.
-        for (long next = first; next < count && found.size() < limit; next++) {
-            CompletableFuture<ChunkRef> ref = offsets.chunkAt(next * offsets.chunkSize());
-            if (!ref.isDone() || ref.isCompletedExceptionally()) {
-                long after = next + 1;
-                return ref.thenCompose(chunk -> {
-                    found.add(chunk.id());
-                    return chunks(offsets, after, limit, found);
-                });
-            }
-            found.add(ref.join().id());
-        }
-        return done;
+        return new ChunkOffsets(node, manifest, pin(), options)
+                .chunks(from, limit)
+                .thenApply(chunks -> chunks.stream().map(ChunkRef::id).toList());
     }
 
     private static CompletableFuture<ByteBuffer> readRest(FileRangeReader reader, ByteBuffer target) {

@@ -10,6 +10,7 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -62,9 +63,12 @@ final class FastWriteReupload {
             Pin pin = new Pin(
                     manifest.upload(), pending.key().bucket(), pending.key().key());
             return node.ownership(TIMEOUT)
-                    .thenCompose(
-                            ownership -> new ChunkOffsets(node, manifest, pin, GetOptions.defaults()).hints(ownership))
-                    .thenCompose(hints -> pinAll(pin, hints, 0))
+                    .thenCompose(ownership -> new ChunkOffsets(node, manifest, pin, GetOptions.defaults())
+                            .hintAll(
+                                    ownership,
+                                    Priority.UNDER_REPLICATED,
+                                    "fast write that waited too long",
+                                    hints -> pinAll(pin, hints, 0)))
                     .thenCompose(pinned -> node.store().write(tables -> replace(tables, row, pin)))
                     .thenApply(replaced -> {
                         if (!replaced) {

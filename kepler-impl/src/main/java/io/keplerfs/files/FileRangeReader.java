@@ -3,7 +3,6 @@ package io.keplerfs.files;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.loop.CompletionFailures;
-import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -33,17 +32,14 @@ final class FileRangeReader {
     private final Pin pin;
     private final GetOptions options;
     private final Supplier<? extends CompletableFuture<?>> recheck;
-    private final Deque<Piece> inFlight = new ArrayDeque<>();
-    private @Nullable Piece held;
+    private final Deque<CompletableFuture<ByteBuffer>> inFlight = new ArrayDeque<>();
+    private @Nullable CompletableFuture<ByteBuffer> held;
     private long fetchOffset;
     private final long end;
     /** Whether the caller has needed more than {@link #LONGEST_HOLD} for its last chunk. */
     private boolean slow;
     /** When a slow caller began with its chunk. */
     private long begunNanos;
-
-    /** A piece that is on its way or in use. */
-    private record Piece(CompletableFuture<ByteBuffer> bytes, boolean hasPermit) {}
 
     /**
      * Reads from {@code offset} up to, but not including, {@code end}.
@@ -72,26 +68,33 @@ final class FileRangeReader {
         return inFlight.isEmpty() && fetchOffset == end;
     }
 
-    /** The next piece. The caller must have finished with the one before. After a failure the reader can only be closed. */
+    /**
+     * The next piece. It is empty if the reader had to fetch an index chunk first. The caller must have finished with the one
+     * before. After a failure the reader can only be closed.
+     */
     CompletableFuture<ByteBuffer> next() {
         release();
-        while (inFlight.size() < READ_AHEAD
-                && fetchOffset < end
-                && !isSlow()
-                && node.limits().readPermits().tryAcquire()) {
-            inFlight.add(new Piece(fetch(CompletableFuture.completedFuture(null), offsets.chunkSize()), true));
+        while (inFlight.size() < READ_AHEAD && fetchOffset < end) {
+            CompletableFuture<ChunkOffsets.Placed> chunk = offsets.chunkAt(fetchOffset);
+            boolean known = chunk.isDone() && !chunk.isCompletedExceptionally();
+            if (known && !isSlow(chunk.join()) && node.limits().readPermits().tryAcquire()) {
+                inFlight.add(fetch(chunk.join(), CompletableFuture.completedFuture(null), Integer.MAX_VALUE));
+            } else if (inFlight.isEmpty()) {
+                return known
+                        ? fetchSmall(chunk.join())
+                        : unlessGone(chunk.thenApply(found -> ByteBuffer.allocate(0)), recheck);
+            } else {
+                break;
+            }
         }
-        if (inFlight.isEmpty()) {
-            inFlight.add(new Piece(fetchSmall(), false));
-        }
-        Piece first = inFlight.remove();
+        CompletableFuture<ByteBuffer> first = inFlight.remove();
         held = first;
-        return first.bytes();
+        return first;
     }
 
     /** A slow caller gets whole chunks again when it has read one in small pieces fast enough. */
-    private boolean isSlow() {
-        if (slow && fetchOffset % offsets.chunkSize() == 0) {
+    private boolean isSlow(ChunkOffsets.Placed chunk) {
+        if (slow && fetchOffset == chunk.offset()) {
             long now = node.loop().nanoTime();
             slow = now - begunNanos > LONGEST_HOLD.toNanos();
             begunNanos = now;
@@ -101,7 +104,7 @@ final class FileRangeReader {
 
     /** The caller has finished with the last piece. */
     void release() {
-        Piece used = held;
+        CompletableFuture<ByteBuffer> used = held;
         if (used != null) {
             held = null;
             releaseAfter(used);
@@ -128,31 +131,34 @@ final class FileRangeReader {
     }
 
     /** A piece on its way frees its permit when it arrives. */
-    private void releaseAfter(Piece piece) {
-        if (piece.hasPermit()) {
-            piece.bytes()
-                    .whenComplete(
-                            (bytes, failure) -> node.limits().readPermits().release());
-        }
+    private void releaseAfter(CompletableFuture<ByteBuffer> piece) {
+        piece.whenComplete((bytes, failure) -> node.limits().readPermits().release());
     }
 
     /** The permit for a small piece limits the requests to other nodes. It is free again before the caller gets the bytes. */
-    private CompletableFuture<ByteBuffer> fetchSmall() {
+    private CompletableFuture<ByteBuffer> fetchSmall(ChunkOffsets.Placed chunk) {
         AsyncSemaphore permits = node.limits().smallReads();
         CompletableFuture<@Nullable Void> permit = permits.acquire(node.loop(), options.timeout());
-        return fetch(permit, SMALL_BYTES).whenComplete((bytes, failure) -> permit.thenRun(permits::release));
+        return fetch(chunk, permit, SMALL_BYTES).whenComplete((bytes, failure) -> permit.thenRun(permits::release));
     }
 
     /** Fetches the bytes from {@code fetchOffset} on, up to the end of the chunk, the end of the range, or {@code most}. */
-    private CompletableFuture<ByteBuffer> fetch(CompletableFuture<@Nullable Void> permit, int most) {
-        int from = (int) (fetchOffset % offsets.chunkSize());
-        int length = (int) Math.min(Math.min(most, offsets.chunkSize() - from), end - fetchOffset);
-        CompletableFuture<ChunkRef> chunk = offsets.chunkAt(fetchOffset);
+    private CompletableFuture<ByteBuffer> fetch(
+            ChunkOffsets.Placed at, CompletableFuture<@Nullable Void> permit, int most) {
+        int from = (int) (fetchOffset - at.offset());
+        int length = (int) Math.min(most, Math.min(at.end(), end) - fetchOffset);
         fetchOffset += length;
-        return permit.thenCompose(acquired -> chunk)
-                .thenCompose(ref -> node.readChunk(ref, pin, from, length, options.verifySha256(), options.timeout()))
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
-                        ? recheck.get().thenCompose(there -> CompletableFuture.failedFuture(failure))
-                        : CompletableFuture.failedFuture(failure));
+        return unlessGone(
+                permit.thenCompose(acquired ->
+                        node.readChunk(at.chunk(), pin, from, length, options.verifySha256(), options.timeout())),
+                recheck);
+    }
+
+    /** Reports a missing chunk as damage only if the recheck finds that its version is still there. */
+    static <T> CompletableFuture<T> unlessGone(
+            CompletableFuture<T> read, Supplier<? extends CompletableFuture<?>> recheck) {
+        return read.exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
+                ? recheck.get().thenCompose(there -> CompletableFuture.failedFuture(failure))
+                : CompletableFuture.failedFuture(failure));
     }
 }

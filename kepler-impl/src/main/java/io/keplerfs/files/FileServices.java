@@ -11,6 +11,10 @@ import java.util.function.Consumer;
  * @param versions reads the current version of a file
  * @param buckets finds buckets
  * @param writer puts and deletes files
+ * @param joiner copies and joins files
+ * @param partUploads keeps the state of uploads in parts
+ * @param parts stores their parts
+ * @param partSweep cleans up after them
  * @param lister lists files
  * @param uploads tracks the uploads that this node coordinates
  * @param committer makes a manifest the newest version
@@ -25,6 +29,10 @@ record FileServices(
         CurrentVersionReader versions,
         BucketCatalog buckets,
         FileWriter writer,
+        FileJoiner joiner,
+        PartUploadRecords partUploads,
+        Parts parts,
+        PartSweep partSweep,
         Lister lister,
         RunningUploads uploads,
         ManifestCommitter committer,
@@ -48,11 +56,19 @@ record FileServices(
         RegisterUploadNeedCheck uploadNeedCheck = new RegisterUploadNeedCheck(node, buckets, conflicts);
         RunningUploads uploads = new RunningUploads(node, buckets, clock, conflicts);
         FileWriter writer = new FileWriter(node, versions, buckets, uploads, committer, fastWrites);
+        FileJoiner joiner = new FileJoiner(node, versions, buckets, writer);
+        Lister lister = new Lister(node, buckets);
+        PartUploadRecords partUploads = new PartUploadRecords(node, versions, buckets, committer);
+        Parts parts = new Parts(node, partUploads, writer, joiner, lister);
         return new FileServices(
                 versions,
                 buckets,
                 writer,
-                new Lister(node, buckets),
+                joiner,
+                partUploads,
+                parts,
+                new PartSweep(node, partUploads, parts),
+                lister,
                 uploads,
                 committer,
                 fastWrites,
@@ -68,6 +84,7 @@ record FileServices(
         uploads.start();
         fastWrites.start();
         conflicts.start();
+        partSweep.start();
         formerClusterFiles.start();
     }
 }

@@ -18,6 +18,7 @@ import io.keplerfs.replication.DiskUsageRpc;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Puts and deletes files. Thread-safe. */
@@ -57,33 +59,67 @@ final class FileWriter {
         int inlineLimit = node.limits().inlineLimitBytes();
         return source.first(inlineLimit + 1)
                 .thenCompose(first -> first.length > inlineLimit
-                        ? putChunks(bucket, key, source, options)
+                        ? putChunks(
+                                bucket,
+                                key,
+                                options,
+                                upload -> new StreamChunker(node, upload, ChunkId::of).store(source),
+                                CommitGate.of(source))
                         : version(options.version())
                                 .thenCompose(source::beginCommit)
                                 .thenCompose(version -> putInline(bucket, key, first, options, version)));
+    }
+
+    /** The last step before a commit, which can still stop it. */
+    interface CommitGate {
+        CommitGate OPEN = (version, manifest) -> CompletableFuture.completedFuture(BallotWindow.ANY);
+
+        /** Completes with the ballots under which the manifest may be committed. */
+        CompletableFuture<BallotWindow> pass(VersionId version, Manifest manifest);
+
+        /** Stops the commit if the caller was interrupted. */
+        static CommitGate of(UploadSource source) {
+            return (version, manifest) -> source.beginCommit(version).thenApply(begun -> BallotWindow.ANY);
+        }
     }
 
     /**
      * Puts a file in chunks. These are the stages: find the bucket, check the condition, record the upload on this node's disk,
      * store the chunks on their owners, commit the manifest.
      */
-    private CompletableFuture<FileInfo> putChunks(String bucket, String key, UploadSource source, PutOptions options) {
+    CompletableFuture<FileInfo> putChunks(
+            String bucket,
+            String key,
+            PutOptions options,
+            Function<Upload, CompletableFuture<Manifest>> storeChunks,
+            CommitGate gate) {
         return bucket(bucket, options).thenCompose(record -> {
             RegisterKey register = record.registerOf(bucket, key);
             return checkConditionEarly(register, options)
                     .thenCompose(holds -> version(options.version()))
                     .thenCompose(version -> uploads.open(bucket, key, options)
-                            .thenApply(upload -> new ChunkedPut(register, version, upload, source, options)))
-                    .thenCompose(ChunkedPut::storeChunks)
+                            .thenCompose(upload -> orAbandon(
+                                    upload,
+                                    storeChunks
+                                            .apply(upload)
+                                            .thenCompose(manifest -> gate.pass(version, manifest)
+                                                    .thenApply(ballots -> new ChunkedPut(
+                                                            register, version, upload, manifest, ballots))))))
                     // The point of no return. A put that fails before it leaves nothing behind. After it the file may
                     // appear, even if this node crashes or the caller stops waiting.
-                    .thenCompose(ChunkedPut::beginCommit)
                     .thenCompose(put -> options.durability() == Durability.FAST ? put.commitHere() : put.commit());
         });
     }
 
+    private <T> CompletableFuture<T> orAbandon(Upload upload, CompletableFuture<T> stage) {
+        return stage.exceptionallyCompose(failure -> {
+            uploads.abandon(upload);
+            return CompletableFuture.failedFuture(failure);
+        });
+    }
+
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
-    private CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
+    CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
         WriteCondition condition = WriteCondition.of(options);
         if (condition.isNone() || options.isRetry()) {
             return CompletableFuture.completedFuture(null);
@@ -99,42 +135,28 @@ final class FileWriter {
                         .orElseGet(() -> CompletableFuture.completedFuture(null)));
     }
 
-    /** One put of a file that is stored in chunks. */
+    /** The commit of a file whose chunks are stored. */
     private final class ChunkedPut {
         private final RegisterKey register;
         private final VersionId version;
         private final Upload upload;
-        private final UploadSource source;
+        private final Manifest manifest;
+        private final BallotWindow ballots;
         private final PutOptions options;
 
-        ChunkedPut(RegisterKey register, VersionId version, Upload upload, UploadSource source, PutOptions options) {
+        ChunkedPut(RegisterKey register, VersionId version, Upload upload, Manifest manifest, BallotWindow allowed) {
             this.register = register;
             this.version = version;
             this.upload = upload;
-            this.source = source;
-            this.options = options;
-        }
-
-        CompletableFuture<ChunkedPut> storeChunks() {
-            return orAbandon(upload.store(source));
-        }
-
-        CompletableFuture<ChunkedPut> beginCommit() {
-            return orAbandon(source.beginCommit(version));
-        }
-
-        private CompletableFuture<ChunkedPut> orAbandon(CompletableFuture<?> stage) {
-            return stage.thenApply(done -> this).exceptionallyCompose(failure -> {
-                uploads.abandon(upload);
-                return CompletableFuture.failedFuture(failure);
-            });
+            this.manifest = manifest;
+            this.ballots = allowed.and(uploads.commitBallots(manifest.upload()));
+            this.options = upload.options();
         }
 
         /** Makes the manifest durable on this node only. {@link FastWrites} delivers it to its owners later. */
         CompletableFuture<FileInfo> commitHere() {
             VersionId id = upload.pin().upload();
-            Manifest manifest = upload.manifest();
-            return upload.hints()
+            return upload.hints(manifest)
                     .thenCompose(hints -> fastWrites.write(
                             register,
                             version,
@@ -153,18 +175,17 @@ final class FileWriter {
 
         /** Makes the manifest the newest version of its register, then records which owners still lack chunks. */
         CompletableFuture<FileInfo> commit() {
-            Manifest manifest = upload.manifest();
-            return commitManifest(register, version, manifest, options)
+            return commitManifest(register, version, manifest, ballots, options)
                     .exceptionallyCompose(
                             failure -> CompletableFuture.failedFuture(outcome(CompletionFailures.unwrap(failure))))
-                    .thenCompose(done -> upload.hints()
+                    .thenCompose(done -> upload.hints(manifest)
                             .thenCompose(hints -> recordHints(done, hints))
-                            .exceptionallyCompose(failure ->
-                                    CompletableFuture.failedFuture(ManifestCommitter.notRecorded(version, failure)))
+                            .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                                    outcome(ManifestCommitter.notRecorded(version, failure))))
                             .thenApply(pending -> {
                                 int copies = Math.min(
                                         upload.fewestCopies(), done.acked().size());
-                                return manifest.info(register, ownValue(done, version, manifest))
+                                return written(register, done, version, manifest)
                                         .withReceipt(receipt(options, done, copies, upload.owners(), pending));
                             }));
         }
@@ -223,8 +244,8 @@ final class FileWriter {
                             tables -> {})
                     .thenApply(value -> fastInfo(register, manifest, value, Set.of()));
         }
-        return commitManifest(register, version, manifest, options)
-                .thenApply(done -> manifest.info(register, ownValue(done, version, manifest))
+        return commitManifest(register, version, manifest, BallotWindow.ANY, options)
+                .thenApply(done -> written(register, done, version, manifest)
                         .withReceipt(receipt(options, done, done.acked().size(), Set.of(), Set.of())));
     }
 
@@ -270,7 +291,7 @@ final class FileWriter {
     }
 
     private CompletableFuture<ChangeResult.Done> commitManifest(
-            RegisterKey register, VersionId version, Manifest manifest, PutOptions options) {
+            RegisterKey register, VersionId version, Manifest manifest, BallotWindow ballots, PutOptions options) {
         return committer
                 .commit(
                         register,
@@ -278,7 +299,7 @@ final class FileWriter {
                         options.isRetry(),
                         WriteCondition.of(options).put(manifest),
                         options.durability(),
-                        manifest.hasChunks() ? uploads.commitBallots(manifest.upload()) : BallotWindow.ANY,
+                        ballots,
                         options.timeout())
                 .thenCompose(done -> noteOverwritten(register, done));
     }
@@ -288,12 +309,11 @@ final class FileWriter {
         return fastWrites.overwritten(register, done.value()).thenApply(noted -> done);
     }
 
-    /** The value of this write. The register may already hold a later one that was built on it. */
-    private static RegisterValue ownValue(ChangeResult.Done done, VersionId version, Manifest manifest) {
+    /** Describes this write. The register may hold an earlier attempt of it, or a later write that was built on it. */
+    private static FileInfo written(
+            RegisterKey register, ChangeResult.Done done, VersionId version, Manifest manifest) {
         RegisterValue value = done.value();
-        return value.id().equals(version)
-                ? value
-                : new RegisterValue(version, value.time(), List.of(), 0, false, manifest.toBytes());
+        return (value.id().equals(version) && !value.absent() ? Manifest.of(value) : manifest).info(register, version);
     }
 
     private static Receipt receipt(

@@ -172,7 +172,10 @@ final class FormerClusterFiles {
         if (key.bucket().equals(EmbeddedAccessKeys.KEYS) && !value.isNone()) {
             return copyAccessKey(key, value, FastWriteAgeCheck.mayHideDelete(node, beganMillis));
         }
-        return value.absent() ? CompletableFuture.completedFuture(null) : writeIfNew(key, value.payload());
+        // An unfinished upload in parts ends with its cluster, and its sender begins anew.
+        return value.absent() || PartUploadName.isRecord(key) || PartUploadName.isPart(key)
+                ? CompletableFuture.completedFuture(null)
+                : writeIfNew(key, value.payload());
     }
 
     /**

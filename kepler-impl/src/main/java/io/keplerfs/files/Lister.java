@@ -19,7 +19,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
 final class Lister {
@@ -36,11 +35,7 @@ final class Lister {
 
     /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
     <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {
-        AsyncSemaphore turns = node.limits().listings();
-        CompletableFuture<@Nullable Void> turn = turns.acquire(node.loop(), PutOptions.DEFAULT_TIMEOUT);
-        // The loop passes the turn on. Otherwise a queue of listings that fail at once would overflow the stack.
-        return turn.thenCompose(mine -> listing.get())
-                .whenComplete((page, failure) -> turn.thenRun(() -> node.loop().execute(turns::release)));
+        return node.limits().listings().inTurn(node.loop(), PutOptions.DEFAULT_TIMEOUT, listing);
     }
 
     CompletableFuture<ListPage> list(String bucket, ListOptions options) {

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
@@ -17,11 +18,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -38,6 +38,8 @@ import java.util.UUID;
  * u8 content: 0 inline   bytes (of earlier releases)
  *             1 chunks   uint chunk size, bytes ids (32 each)
  *             2 tree     uint chunk size, uint ids per index chunk, bytes ids of index chunks (32 each)
+ *             3 joined   list of {@link Segment}
+ *             4 joined   list of (chunk, uint its size, long bytes, uint chunks): index chunks, each with a list of segments
  *             5 inline   32 bytes SHA-256 of the content, bytes
  * </pre>
  *
@@ -66,6 +68,8 @@ record Manifest(
     private static final int INLINE = 0;
     private static final int CHUNKS = 1;
     private static final int TREE = 2;
+    private static final int JOINED = 3;
+    private static final int JOINED_TREE = 4;
     private static final int HASHED_INLINE = 5;
 
     /** The bytes, or where they are. */
@@ -113,14 +117,29 @@ record Manifest(
     /** Index chunks. Each of them holds the hashes of {@code idsPerIndex} data chunks, the last one of fewer. */
     record Tree(int chunkSize, int idsPerIndex, byte[] indexIds) implements Content {}
 
+    /** Data chunks of any size, which came from parts or from other files. */
+    record Joined(List<Segment> segments) implements Content {}
+
+    /** Index chunks, each with a list of segments. */
+    record JoinedTree(List<Index> indexes) implements Content {
+        /** An index chunk, and how many bytes and chunks of the file it lists. */
+        record Index(ChunkRef chunk, long dataBytes, int dataChunks) {
+            void writeTo(WireWriter out) {
+                out.chunk(chunk.id()).uint(chunk.sizeBytes()).int64(dataBytes).uint(dataChunks);
+            }
+
+            static Index read(WireReader in) {
+                return new Index(new ChunkRef(in.chunk(), in.uint()), in.int64(), in.uint());
+            }
+        }
+    }
+
     byte[] toBytes() {
         WireWriter out = new WireWriter().u8(FORMAT).version(upload).int64(sizeBytes);
         writeToken(out, fencingToken);
         written.writeTo(out);
         out.text(contentType);
-        Map<String, String> ordered = new TreeMap<>(metadata);
-        out.uint(ordered.size());
-        ordered.forEach((name, value) -> out.text(name).text(value));
+        out.pairs(metadata);
         if (content instanceof Inline inline) {
             out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
             inline.hash().ifPresent(out::chunk);
@@ -129,6 +148,10 @@ record Manifest(
             out.u8(CHUNKS).uint(chunks.chunkSize()).bytes(chunks.ids());
         } else if (content instanceof Tree tree) {
             out.u8(TREE).uint(tree.chunkSize()).uint(tree.idsPerIndex()).bytes(tree.indexIds());
+        } else if (content instanceof Joined joined) {
+            out.u8(JOINED).raw(Segment.toBytes(joined.segments()));
+        } else if (content instanceof JoinedTree tree) {
+            out.u8(JOINED_TREE).list(tree.indexes(), (to, index) -> index.writeTo(to));
         }
         return out.toBytes();
     }
@@ -180,11 +203,7 @@ record Manifest(
         OptionalLong token = readToken(in);
         WriteTime written = readTime(in, format, value);
         String contentType = in.text();
-        int pairs = in.uint();
-        Map<String, String> metadata = new HashMap<>();
-        for (int i = 0; i < pairs; i++) {
-            metadata.put(in.text(), in.text());
-        }
+        Map<String, String> metadata = in.pairs();
         Manifest manifest = new Manifest(upload, size, token, written, contentType, metadata, readContent(in));
         in.end();
         return manifest;
@@ -200,6 +219,8 @@ record Manifest(
             }
             case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
             case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));
+            case JOINED -> new Joined(Segment.readAll(in));
+            case JOINED_TREE -> new JoinedTree(in.list(JoinedTree.Index::read));
             default -> throw new MalformedMessageException("manifest content of kind " + kind);
         };
     }
@@ -209,6 +230,10 @@ record Manifest(
             throw new MalformedMessageException("a list of chunk ids cannot have " + bytes.length + " bytes");
         }
         return bytes;
+    }
+
+    Manifest withMetadata(Map<String, String> pairs) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, pairs, content);
     }
 
     /** The same manifest with another fencing token. */
@@ -275,21 +300,25 @@ record Manifest(
         }
     }
 
-    private static void writeToken(WireWriter out, OptionalLong token) {
+    static void writeToken(WireWriter out, OptionalLong token) {
         out.bool(token.isPresent());
         token.ifPresent(out::int64);
     }
 
-    private static OptionalLong readToken(WireReader in) {
+    static OptionalLong readToken(WireReader in) {
         return in.bool() ? OptionalLong.of(in.int64()) : OptionalLong.empty();
     }
 
     FileInfo info(RegisterKey key, RegisterValue value) {
+        return info(key, value.id());
+    }
+
+    FileInfo info(RegisterKey key, VersionId version) {
         return new FileInfo(
                 key.bucket(),
                 key.key(),
                 sizeBytes,
-                value.id(),
+                version,
                 contentType,
                 metadata,
                 Instant.ofEpochMilli(written.dateMillis()),

@@ -34,7 +34,7 @@ final class ManifestVersionChunks implements VersionChunks {
     public Optional<Version> of(RegisterRow row) {
         RegisterKey key = row.key();
         boolean conflict = key.bucket().equals(ConflictRecord.CONFLICTS);
-        if (key.bucket().startsWith("$") && !conflict) {
+        if (!BucketRecord.holdsManifest(key) && !conflict) {
             return Optional.empty();
         }
         try {

@@ -1,10 +1,13 @@
 package io.keplerfs.files;
 
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -37,6 +40,17 @@ final class NameRules {
         if (bytes < 1 || bytes > MOST_KEY_BYTES) {
             throw new InvalidRequestException(
                     "the key has " + bytes + " bytes of UTF-8, allowed are 1 to " + MOST_KEY_BYTES);
+        }
+    }
+
+    static void checkPieces(List<Piece> pieces) throws InvalidRequestException {
+        if (pieces.isEmpty() || pieces.size() > PartUpload.MAX_PARTS) {
+            throw new InvalidRequestException(
+                    "a join takes 1 to " + PartUpload.MAX_PARTS + " pieces, not " + pieces.size());
+        }
+        for (Piece piece : pieces) {
+            checkBucket(piece.bucket());
+            checkKey(piece.key());
         }
     }
 

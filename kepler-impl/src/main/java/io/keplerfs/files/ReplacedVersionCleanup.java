@@ -61,7 +61,7 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
 
     @Override
     public void replaced(Store.Transaction tables, RegisterKey key, RegisterValue before, RegisterValue after) {
-        if (before.absent() || key.bucket().startsWith("$")) {
+        if (before.absent() || !BucketRecord.holdsManifest(key)) {
             return;
         }
         Manifest old;

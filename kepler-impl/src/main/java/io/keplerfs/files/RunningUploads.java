@@ -14,6 +14,7 @@ import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UploadRow;
+import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -65,8 +66,12 @@ final class RunningUploads {
 
     /** Begins an upload. Its record is on this node's disk before its first chunk is sent. */
     CompletableFuture<Upload> open(String bucket, String key, PutOptions options) {
-        return UploadIdGenerator.next(node.loop(), clock)
-                .thenCompose(id -> open(id, bucket, key).thenApply(open -> new Upload(node, id, bucket, key, options)));
+        return nextId().thenCompose(id ->
+                open(id, bucket, key).thenApply(open -> new Upload(node, new Pin(id, bucket, key), options)));
+    }
+
+    CompletableFuture<VersionId> nextId() {
+        return UploadIdGenerator.next(node.loop(), clock);
     }
 
     private CompletableFuture<Void> open(VersionId id, String bucket, String key) {
@@ -215,9 +220,13 @@ final class RunningUploads {
         return node.ownership(RESOLVE_TIMEOUT)
                 .thenCompose(ownership -> {
                     node.chunkHandoff().confirm(row.id(), ownership.allMembers());
-                    return new ChunkOffsets(node, manifest, pin, options).hints(ownership);
+                    return new ChunkOffsets(node, manifest, pin, options)
+                            .hintAll(
+                                    ownership,
+                                    Priority.UNDER_REPLICATED,
+                                    "upload that broke off at its end",
+                                    node.queue()::add);
                 })
-                .thenCompose(hints -> node.queue().add(hints))
                 .thenCompose(queued -> close(row.id(), List.of()));
     }
 }

@@ -4,12 +4,16 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.wire.MalformedMessageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -100,22 +104,15 @@ public final class SalvagedVersionReader {
     /** Reads the content chunk by chunk. */
     private final class Content extends InputStream {
         private final Function<ChunkId, Optional<ByteBuffer>> chunks;
-        private ByteBuffer index = ByteBuffer.allocate(0);
+        private final Iterator<ChunkPage> pages = ChunkPage.of(live()).iterator();
+        private Iterator<ChunkRef> page = Collections.emptyIterator();
         private ByteBuffer data = ByteBuffer.allocate(0);
-        private final ByteBuffer indexIds;
+
         private long left;
 
         Content(Function<ChunkId, Optional<ByteBuffer>> chunks) {
             this.chunks = chunks;
             this.left = live().sizeBytes();
-            Manifest.Content content = live().content();
-            ByteBuffer tree = ByteBuffer.allocate(0);
-            if (content instanceof Manifest.Chunks direct) {
-                index = ByteBuffer.wrap(direct.ids());
-            } else if (content instanceof Manifest.Tree indexed) {
-                tree = ByteBuffer.wrap(indexed.indexIds());
-            }
-            indexIds = tree;
         }
 
         @Override
@@ -130,12 +127,12 @@ public final class SalvagedVersionReader {
                 return 0;
             }
             while (!data.hasRemaining()) {
-                if (!index.hasRemaining() && !indexIds.hasRemaining()) {
-                    return end();
-                } else if (index.hasRemaining()) {
-                    data = next(index);
+                if (page.hasNext()) {
+                    data = load(page.next());
+                } else if (pages.hasNext()) {
+                    page = chunksOf(pages.next()).iterator();
                 } else {
-                    index = next(indexIds);
+                    return end();
                 }
             }
             int count = Math.min(length, data.remaining());
@@ -154,10 +151,14 @@ public final class SalvagedVersionReader {
             return -1;
         }
 
-        private ByteBuffer next(ByteBuffer ids) throws CorruptFileException {
-            byte[] hash = new byte[ChunkId.BYTES];
-            ids.get(hash);
-            ChunkId id = ChunkId.ofHash(hash);
+        private List<ChunkRef> chunksOf(ChunkPage next) throws CorruptFileException {
+            return next.index().isPresent()
+                    ? next.decoder().apply(load(next.index().get()))
+                    : next.chunksInManifest();
+        }
+
+        private ByteBuffer load(ChunkRef chunk) throws CorruptFileException {
+            ChunkId id = chunk.id();
             return chunks.apply(id)
                     .orElseThrow(() -> new CorruptFileException(
                             key.bucket() + "/" + key.key() + ": no source has a good copy of chunk " + id));

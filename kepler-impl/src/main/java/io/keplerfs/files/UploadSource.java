@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ProgressListener;
@@ -19,6 +21,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +55,8 @@ final class UploadSource {
     private ByteBuffer ahead = ByteBuffer.allocate(0);
 
     private long readBytes;
+
+    private @Nullable Hasher sha256;
 
     private UploadSource(
             String file,
@@ -102,6 +107,13 @@ final class UploadSource {
     /** Whether the stream needs no thread while it waits. There can be thousands of these. */
     boolean isPushed() {
         return pushed != null;
+    }
+
+    /** Hashes the stream. Call it before the first read, and ask the result once, after the last. */
+    Supplier<String> startSha256() {
+        Hasher hasher = Hashing.sha256().newHasher();
+        sha256 = hasher;
+        return () -> hasher.hash().toString();
     }
 
     /** Whether a read may have to wait for bytes. */
@@ -232,6 +244,9 @@ final class UploadSource {
     private @Nullable ByteBuffer next(int most) throws IOException {
         ByteBuffer bytes = pushed != null ? pushed.poll(most) : read(Math.min(most, TRANSFER_BYTES));
         readBytes += bytes == null ? 0 : bytes.remaining();
+        if (bytes != null && sha256 != null) {
+            sha256.putBytes(bytes.duplicate());
+        }
         return bytes;
     }
 

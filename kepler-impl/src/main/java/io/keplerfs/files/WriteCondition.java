@@ -24,6 +24,19 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
         return new WriteCondition(options.ifMatch(), false, options.fencingToken());
     }
 
+    /** Takes the condition on the version, and the token, from the other one where this one has none. */
+    WriteCondition orElse(WriteCondition other) {
+        WriteCondition version = ifMatch.isPresent() || onlyIfAbsent ? this : other;
+        return new WriteCondition(version.ifMatch, version.onlyIfAbsent, token.isPresent() ? token : other.token);
+    }
+
+    PutOptions addTo(PutOptions plain) {
+        PutOptions options = onlyIfAbsent
+                ? plain.withIfAbsent()
+                : ifMatch.map(plain::withIfMatch).orElse(plain);
+        return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
+    }
+
     boolean isNone() {
         return ifMatch.isEmpty() && !onlyIfAbsent && token.isEmpty();
     }

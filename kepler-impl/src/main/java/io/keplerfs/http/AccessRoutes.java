@@ -14,7 +14,6 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code /v1/access-keys}, {@code /v1/links} and {@code /v1/session}. Thread-safe, and never blocks. */
@@ -114,13 +113,9 @@ final class AccessRoutes {
 
     void link(Exchange exchange, JsonObject body) throws RefusedRequestException, KeplerException {
         AccessJson.allowOnly(body, "bucket", "key", "version", "expiresInSeconds");
-        String bucket = RequestTarget.bucket(AccessJson.required(body, "bucket"));
-        String key = RequestTarget.key(AccessJson.required(body, "key"));
-        exchange.target = exchange.target.about(bucket, key);
-        Optional<Problem> refusal = admission.lacks(exchange, Right.READ, bucket);
-        if (refusal.isPresent()) {
-            throw new RefusedRequestException(refusal.get());
-        }
+        String bucket = AccessJson.required(body, "bucket");
+        String key = AccessJson.required(body, "key");
+        admission.require(exchange, Right.READ, bucket, key);
         Duration lifetime = AccessJson.text(body, "expiresInSeconds")
                 .map(text -> Duration.ofSeconds(RequestText.number(text, 0, Long.MAX_VALUE)))
                 .orElse(DEFAULT_LINK_LIFETIME);

@@ -143,8 +143,17 @@ final class Admission {
         });
     }
 
+    /** Checks a right for a file that the body of the request names. The audit log names that file. */
+    void require(Exchange exchange, Right right, String bucket, String key) throws RefusedRequestException {
+        exchange.target = exchange.target.about(RequestTarget.bucket(bucket), RequestTarget.key(key));
+        Optional<Problem> refusal = lacks(exchange, right, bucket);
+        if (refusal.isPresent()) {
+            throw new RefusedRequestException(refusal.get());
+        }
+    }
+
     /** Returns the refusal for a caller that lacks this right. It does not tell whether the bucket exists. */
-    Optional<Problem> lacks(Exchange exchange, Right right, String bucket) {
+    private Optional<Problem> lacks(Exchange exchange, Right right, String bucket) {
         Caller caller = exchange.caller;
         if (caller.rights().allows(right, bucket)) {
             return Optional.empty();

@@ -69,7 +69,10 @@ final class AuditLog {
                 .orElse(Permission.PUBLIC)) {
             case OPERATE, BUCKETS -> true;
             case WRITE -> options.access().settings().auditWrites();
-            case PUBLIC, OPTIONAL_KEY, ANY_KEY, READ -> false;
+            case ANY_KEY ->
+                exchange.endpoint() == Endpoint.COPIES
+                        && options.access().settings().auditWrites();
+            case PUBLIC, OPTIONAL_KEY, READ -> false;
         };
     }
 

@@ -32,6 +32,8 @@ final class Dispatcher {
     private final KeplerCluster cluster;
     private final ClusterAdmin admin;
     private final FileUpload uploads;
+    private final PartRoutes parts;
+    private final CopyRoute copies;
     private final FileDownload downloads;
     private final PageRoutes browserPage;
     private final MetricsPage metrics;
@@ -45,6 +47,8 @@ final class Dispatcher {
         this.cluster = gateway.cluster;
         this.admin = ClusterAdmin.of(gateway.cluster);
         this.uploads = new FileUpload(gateway);
+        this.parts = new PartRoutes(cluster, uploads);
+        this.copies = new CopyRoute(cluster, gateway.admission);
         this.downloads = new FileDownload(gateway);
         this.browserPage = new PageRoutes(gateway);
         this.metrics = new MetricsPage(gateway);
@@ -88,6 +92,12 @@ final class Dispatcher {
             return new DiscardedBody(small, () -> exchange.answer(BrowserGuard.preflight(exchange.endpoint())));
         } else if (target.endpoint() == Endpoint.FILE && is(exchange, HttpMethod.PUT)) {
             return uploads.begin(exchange, target, roomAgain);
+        } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.PUT)) {
+            return parts.put(exchange, target, roomAgain);
+        } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.POST)) {
+            return JsonBody.receiveLists(exchange, body -> parts.post(exchange, target, body));
+        } else if (target.endpoint() == Endpoint.COPIES) {
+            return JsonBody.receiveLists(exchange, body -> copies.serve(exchange, body));
         } else if (TAKE_JSON.contains(target.endpoint())
                 && (is(exchange, HttpMethod.POST) || is(exchange, HttpMethod.PATCH))) {
             target.query().allowOnly();
@@ -110,6 +120,8 @@ final class Dispatcher {
         switch (target.endpoint()) {
             case FILE -> file(exchange, target);
             case LISTING -> list(exchange, target);
+            case UPLOADS -> parts.list(exchange, target, page(target.query()));
+            case UPLOAD -> parts.serve(exchange, target);
             case CONFLICTS -> conflicts(exchange, target);
             case CONFLICT -> conflict(exchange, target);
             case BUCKET -> bucket(exchange, target);
@@ -153,7 +165,7 @@ final class Dispatcher {
             case ASSET -> exchange.answer(browserPage.asset(exchange));
             case KEYS, KEY -> keys.serve(exchange, target);
             case SESSION, ACCESS_KEYS, ACCESS_KEY -> access.serve(exchange, target);
-            case LINKS, NONE -> throw new AssertionError("answered before it was dispatched: " + exchange);
+            case LINKS, COPIES, NONE -> throw new AssertionError("answered before it was dispatched: " + exchange);
         }
     }
 

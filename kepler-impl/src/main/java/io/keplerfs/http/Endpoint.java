@@ -27,6 +27,10 @@ enum Endpoint {
     BUCKET("/v1/buckets/{bucket}", Map.of("PUT", Permission.BUCKETS, "DELETE", Permission.BUCKETS)),
     LISTING("/v1/files/{bucket}", Map.of("GET", READ)),
     FILE("/v1/files/{bucket}/{key}", Map.of("GET", READ, "PUT", WRITE, "DELETE", WRITE)),
+    UPLOADS("/v1/uploads/{bucket}", Map.of("GET", READ)),
+    UPLOAD("/v1/uploads/{bucket}/{key}", Map.of("GET", WRITE, "PUT", WRITE, "POST", WRITE, "DELETE", WRITE)),
+    /** The buckets are in the body, so the route checks the rights to read and to write. */
+    COPIES("/v1/copies", Map.of("POST", ANY_KEY)),
     CONFLICTS("/v1/conflicts/{bucket}", Map.of("GET", READ)),
     CONFLICT("/v1/conflicts/{bucket}/{key}", Map.of("GET", READ, "DELETE", WRITE)),
     CLUSTER("/v1/cluster", Map.of("GET", ANY_KEY)),

@@ -26,18 +26,22 @@ final class FileUpload {
                             bucket.putAsync(target.key(), content, options),
                             written -> exchange.answer(reply(written, options))));
         }
-        exchange.reserve(0, ConnectionBudget.Need.TRANSFER);
-        BodyPipe pipe = new BodyPipe(
-                () -> gateway.budget.isRoomy() ? gateway.limits().pipeBytes() : GatewayLimits.SMALL_PIECE_BYTES,
-                roomAgain,
-                gateway.workers::goOn);
+        BodyPipe pipe = pipe(exchange, roomAgain);
         exchange.then(
                 bucket.putAsync(target.key(), pipe, options), written -> exchange.answer(reply(written, options)));
         return pipe;
     }
 
+    BodyPipe pipe(Exchange exchange, Runnable roomAgain) throws RefusedRequestException {
+        exchange.reserve(0, ConnectionBudget.Need.TRANSFER);
+        return new BodyPipe(
+                () -> gateway.budget.isRoomy() ? gateway.limits().pipeBytes() : GatewayLimits.SMALL_PIECE_BYTES,
+                roomAgain,
+                gateway.workers::goOn);
+    }
+
     /** Length of the body in bytes, or -1 if it is sent in chunks. */
-    private static long lengthOf(Exchange exchange) throws RefusedRequestException {
+    static long lengthOf(Exchange exchange) throws RefusedRequestException {
         if (HttpUtil.isTransferEncodingChunked(exchange.request())) {
             return -1;
         }
@@ -53,7 +57,7 @@ final class FileUpload {
     }
 
     /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
-    private static Reply reply(FileInfo written, PutOptions options) {
+    static Reply reply(FileInfo written, PutOptions options) {
         HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
         Reply reply = Reply.json(status, Json.file(written));
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));

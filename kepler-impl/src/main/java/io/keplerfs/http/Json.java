@@ -55,7 +55,7 @@ final class Json {
         return json;
     }
 
-    private static JsonObject receipt(Receipt receipt) {
+    static JsonObject receipt(Receipt receipt) {
         JsonObject json = new JsonObject();
         json.addProperty("durability", receipt.durability().word());
         json.addProperty("fsyncedCopies", receipt.fsyncedCopies());

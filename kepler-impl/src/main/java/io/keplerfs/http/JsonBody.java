@@ -2,25 +2,51 @@ package io.keplerfs.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.CharMatcher;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import io.keplerfs.access.AccessJson;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
 
-/** Receives a request body that is one small JSON object. Its errors do not repeat the body, which may hold a secret. */
+/** Receives a request body that is one JSON object. Its errors do not repeat the body, which may hold a secret. */
 final class JsonBody {
     /** Enough for all rights of a key, or for the escaped name of a file. */
     private static final int MAX_BYTES = 16 << 10;
+
+    /** Enough for 10,000 parts, or as many pieces with short names. */
+    private static final int MAX_LIST_BYTES = 2 << 20;
+
+    /** A parsed value takes a hundred bytes of memory, however short its text is. */
+    private static final int MAX_VALUES = 70_000;
 
     private JsonBody() {}
 
     /** @param next gets the object on the event loop */
     static BodyReceiver receive(Exchange exchange, Exchange.Step<JsonObject> next) throws RefusedRequestException {
+        return receive(exchange, MAX_BYTES, next);
+    }
+
+    /** Receives an object that may have long lists. No body counts as an empty object. */
+    static BodyReceiver receiveLists(Exchange exchange, Exchange.Step<JsonObject> next) throws RefusedRequestException {
+        return HttpUtil.isTransferEncodingChunked(exchange.request())
+                        || HttpUtil.getContentLength(exchange.request(), 0L) > 0
+                ? receive(exchange, MAX_LIST_BYTES, next)
+                : new DiscardedBody(0, () -> exchange.attempt(() -> next.accept(new JsonObject())));
+    }
+
+    private static BodyReceiver receive(Exchange exchange, int mostBytes, Exchange.Step<JsonObject> next)
+            throws RefusedRequestException {
         long length = HttpUtil.getContentLength(exchange.request(), -1L);
-        if (length < 0 || length > MAX_BYTES) {
+        if (length < 0 || length > mostBytes) {
             throw RefusedRequestException.invalid(
-                    "this call needs a JSON body with a Content-Length of at most " + MAX_BYTES + " bytes");
+                    "this call needs a JSON body with a Content-Length of at most " + mostBytes + " bytes");
         }
         // A browser sends this type for a foreign page only after a preflight.
         if (!exchange.headers().get(HttpHeaderNames.CONTENT_TYPE, "").matches("(?i)application/json\\s*(;.*)?")) {
@@ -30,10 +56,33 @@ final class JsonBody {
     }
 
     private static JsonObject parse(byte[] content) throws RefusedRequestException {
+        String text = new String(content, UTF_8);
+        if (CharMatcher.anyOf(",[{").countIn(text) > MAX_VALUES) {
+            throw RefusedRequestException.invalid("the body has more than " + MAX_VALUES + " values");
+        }
         try {
-            return JsonParser.parseString(new String(content, UTF_8)).getAsJsonObject();
+            return JsonParser.parseString(text).getAsJsonObject();
         } catch (JsonParseException | IllegalStateException malformed) {
             throw RefusedRequestException.invalid("the body is not a JSON object");
         }
+    }
+
+    /** A field that holds one object or a list of them. */
+    static List<JsonObject> objects(JsonObject json, String name) throws RefusedRequestException {
+        JsonElement field = json.get(name);
+        List<JsonElement> values = field instanceof JsonArray list ? list.asList() : Collections.singletonList(field);
+        if (!values.stream().allMatch(JsonObject.class::isInstance)) {
+            throw RefusedRequestException.invalid("the field " + name + " needs an object or a list of objects");
+        }
+        return values.stream().map(JsonElement::getAsJsonObject).toList();
+    }
+
+    /** A field that holds a whole number from 0 on. */
+    static Optional<Long> number(JsonObject json, String name) throws RefusedRequestException {
+        Optional<String> digits = AccessJson.text(json, name);
+        return digits.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        RequestText.parse(name, digits.get(), text -> RequestText.number(text, 0, Long.MAX_VALUE)));
     }
 }

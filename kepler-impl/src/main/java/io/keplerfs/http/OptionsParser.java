@@ -1,9 +1,11 @@
 package io.keplerfs.http;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -47,6 +49,15 @@ final class OptionsParser {
         options = withVersion(options, headers, options::withVersion, options::retryOf);
         options = contentType(headers).map(options::withContentType).orElse(options);
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
+    }
+
+    /** Options of a write whose body is JSON. The body has the content type of the file, and it may have the condition. */
+    static PutOptions put(HttpHeaders headers, QueryParameters query, JsonObject body) throws RefusedRequestException {
+        HttpHeaders all = headers.copy().remove(HttpHeaderNames.CONTENT_TYPE);
+        AccessJson.text(body, "contentType").ifPresent(type -> all.add(HttpHeaderNames.CONTENT_TYPE, type));
+        AccessJson.text(body, "ifNoneMatch").ifPresent(star -> all.add(HttpHeaderNames.IF_NONE_MATCH, star));
+        AccessJson.text(body, "ifMatch").ifPresent(etag -> all.add(HttpHeaderNames.IF_MATCH, EntityTag.quoted(etag)));
+        return put(all, query);
     }
 
     /** Options of a get, without its consistency. */

@@ -2,9 +2,11 @@ package io.keplerfs.loop;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,22 @@ public interface Loop {
             }
         });
         return here;
+    }
+
+    /** Runs the step on the loop for one item after the other, until one fails. Thread-safe. */
+    default <T> CompletableFuture<Void> forEach(List<T> items, Function<T, CompletableFuture<?>> step) {
+        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+        for (T item : items) {
+            done = done.thenComposeAsync(before -> step.apply(item).thenAccept(result -> {}), this::execute);
+        }
+        return done;
+    }
+
+    /** Completes on the loop after the delay. Thread-safe. */
+    default CompletableFuture<Void> elapsed(Duration delay) {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        schedule(delay, () -> over.complete(null));
+        return over;
     }
 
     /**

@@ -21,6 +21,11 @@ public record BallotWindow(long fromTime, long belowTime) {
         return new BallotWindow(time, Long.MAX_VALUE);
     }
 
+    /** The ballots that are in both windows. */
+    public BallotWindow and(BallotWindow other) {
+        return new BallotWindow(Math.max(fromTime, other.fromTime), Math.min(belowTime, other.belowTime));
+    }
+
     boolean contains(Ballot ballot) {
         return ballot.time() >= fromTime && ballot.time() < belowTime;
     }

@@ -2,6 +2,7 @@ package io.keplerfs.register;
 
 import io.keplerfs.spi.Ballot;
 import java.util.List;
+import java.util.Optional;
 
 /** The result of listing keys. */
 public sealed interface ListResult {
@@ -10,7 +11,12 @@ public sealed interface ListResult {
      *
      * @param more whether there may be keys above the last entry. False is certain
      */
-    record Page(List<Entry> entries, boolean more) implements ListResult {}
+    record Page(List<Entry> entries, boolean more) implements ListResult {
+        /** The key after which the next page begins. Empty on the last page. */
+        public Optional<String> next() {
+            return more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty();
+        }
+    }
 
     /** Too few owners of a shard answered. */
     record Unavailable(String reason) implements ListResult {}

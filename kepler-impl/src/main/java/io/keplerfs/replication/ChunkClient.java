@@ -13,7 +13,9 @@ import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /** Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe. */
 final class ChunkClient {
@@ -72,6 +74,18 @@ final class ChunkClient {
                     default ->
                         CompletableFuture.failedFuture(
                                 new MalformedMessageException(to + " answered a pin with an unknown code"));
+                });
+    }
+
+    /** Records references at the node. Completes with the chunks of which it has both the reference and the bytes. */
+    CompletableFuture<List<ChunkId>> pinStored(NodeId to, List<ChunkId> chunks, Pin pin, Duration timeout) {
+        return rpc.call(to, Lane.CONTROL, ChunkMessages.pinStored(chunks, pin), timeout)
+                .thenApply(answer -> {
+                    byte[] codes = new WireReader(answer.head()).raw(chunks.size());
+                    return IntStream.range(0, codes.length)
+                            .filter(at -> codes[at] == ChunkMessages.HAVE)
+                            .mapToObj(chunks::get)
+                            .toList();
                 });
     }
 

@@ -8,6 +8,7 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Encodes the requests about chunks and uploads, and their answers.
@@ -15,6 +16,7 @@ import java.nio.ByteBuffer;
  * <pre>
  * pin      u8 kind | chunk | uint size | bool new | pin                -> u8 1 have it, 0 send it, 2 the upload was released,
  *                                                                            3 pinned, but there is no room for the bytes
+ * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
  * put      u8 kind | chunk                          body: the bytes    -> u8 0, 3 there is no room
  * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing
  * unpin    u8 kind | uuid upload | bool confirmed only                 -> u8 0 all are released, 1 more are left: ask again
@@ -45,6 +47,12 @@ final class ChunkMessages {
                 .bool(newBytes);
         write(out, pin);
         return Message.of(out.toBuffer());
+    }
+
+    static Message pinStored(List<ChunkId> chunks, Pin pin) {
+        WireWriter out = new WireWriter().u8(MessageKind.PIN_STORED.code());
+        write(out, pin);
+        return Message.of(out.list(chunks, WireWriter::chunk).toBuffer());
     }
 
     static Message put(ChunkId chunk, ByteBuffer bytes) {

@@ -1,6 +1,9 @@
 package io.keplerfs.replication;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Lists;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
@@ -44,6 +47,7 @@ public final class ChunkServer {
         this.retention = retention;
         this.largestChunkBytes = largestChunkBytes;
         rpc.serve(MessageKind.PIN, this::pin);
+        rpc.serve(MessageKind.PIN_STORED, this::pinStored);
         rpc.serve(MessageKind.CHUNK_PUT, this::put);
         rpc.serve(MessageKind.CHUNK_GET, this::get);
         rpc.serve(MessageKind.UNPIN, this::unpin);
@@ -58,7 +62,7 @@ public final class ChunkServer {
         Pin pin = ChunkMessages.readPin(head);
         answer(
                 responder,
-                store.write(tables -> recordPin(tables, chunk, pin))
+                store.write(tables -> (int) recordPins(tables, List.of(chunk), pin)[0])
                         .thenCompose(code -> code == ChunkMessages.RELEASED
                                 ? CompletableFuture.completedFuture(code)
                                 : isWhole(chunk, code == ChunkMessages.HAVE)
@@ -83,11 +87,36 @@ public final class ChunkServer {
     }
 
     /** A copy or a late repetition of a pin must not revive an upload that was released. */
-    private int recordPin(Store.Transaction tables, ChunkId chunk, Pin pin) {
-        if (releasedEarly.contains(pin.upload()) || tables.hasReference(pin.upload(), Reference.State.DROPPED)) {
-            return ChunkMessages.RELEASED;
+    private boolean isReleased(Store.Snapshot tables, Pin pin) {
+        return releasedEarly.contains(pin.upload()) || tables.hasReference(pin.upload(), Reference.State.DROPPED);
+    }
+
+    /** Reads no chunk. The sender has no better bytes than the cluster, so the new file is exactly as safe as its source. */
+    private void pinStored(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
+        Pin pin = ChunkMessages.readPin(head);
+        List<ChunkId> chunks = head.list(WireReader::chunk);
+        if (chunks.size() > StoredChunkPins.MOST_CHUNKS) {
+            responder.fail("asked to pin " + chunks.size() + " chunks, the most is " + StoredChunkPins.MOST_CHUNKS);
+            return;
         }
-        return tables.pin(chunk, pin) ? ChunkMessages.HAVE : ChunkMessages.NEEDED;
+        CompletableFuture<WireWriter> codes = completedFuture(new WireWriter());
+        for (List<ChunkId> step : Lists.partition(chunks, UploadReferences.STEP)) {
+            codes = codes.thenCompose(
+                    out -> store.write(tables -> recordPins(tables, step, pin)).thenApply(out::raw));
+        }
+        answer(responder, codes, out -> Message.of(out.toBuffer()));
+    }
+
+    private byte[] recordPins(Store.Transaction tables, List<ChunkId> chunks, Pin pin) {
+        boolean released = isReleased(tables, pin);
+        WireWriter codes = new WireWriter();
+        for (ChunkId chunk : chunks) {
+            codes.u8(
+                    released
+                            ? ChunkMessages.RELEASED
+                            : tables.pin(chunk, pin) ? ChunkMessages.HAVE : ChunkMessages.NEEDED);
+        }
+        return codes.toBytes();
     }
 
     private void put(NodeId from, WireReader head, ByteBuffer body, Responder responder) {

@@ -1,7 +1,9 @@
 package io.keplerfs.replication;
 
+import io.keplerfs.ring.Ring;
 import io.keplerfs.values.NodeId;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -49,5 +51,15 @@ public final class ChunkWrite {
     void ack(NodeId node) {
         lacking.remove(node);
         acked.add(node);
+    }
+
+    /** Whether a majority of each set of owners has the chunk, or all of them. */
+    boolean hasEnough(List<List<NodeId>> sets, boolean all) {
+        return sets.stream()
+                .allMatch(owners -> owners.stream().filter(acked::contains).count() >= needed(owners, all));
+    }
+
+    static int needed(List<NodeId> owners, boolean all) {
+        return all ? owners.size() : Ring.majority(owners.size());
     }
 }

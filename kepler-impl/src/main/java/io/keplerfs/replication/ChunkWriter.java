@@ -3,7 +3,6 @@ package io.keplerfs.replication;
 import io.keplerfs.Durability;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
-import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.TransportException;
@@ -39,7 +38,7 @@ public final class ChunkWriter {
      * When a chunk is durable, the other owners have this time to store it too, or as long as it has taken until then. Most
      * chunks are on all their owners before.
      */
-    private static final Duration LEAST_GRACE = Duration.ofMillis(250);
+    static final Duration LEAST_GRACE = Duration.ofMillis(250);
 
     private final Loop loop;
     private final Rpc rpc;
@@ -164,7 +163,7 @@ public final class ChunkWriter {
         }
 
         private void completeIfDecided() {
-            boolean decided = sets.stream().allMatch(this::hasEnough)
+            boolean decided = write.hasEnough(sets, all)
                     ? write.durable().complete(null)
                     : isHopeless() && write.durable().completeExceptionally(tooFew());
             if (decided && !open.isEmpty()) {
@@ -202,10 +201,6 @@ public final class ChunkWriter {
                     .collect(Collectors.joining(", "));
         }
 
-        private boolean hasEnough(List<NodeId> owners) {
-            return owners.stream().filter(write.acked()::contains).count() >= needed(owners);
-        }
-
         private boolean isHopeless() {
             return isHopeless(failed.keySet());
         }
@@ -214,11 +209,7 @@ public final class ChunkWriter {
             return sets.stream()
                     .anyMatch(owners -> owners.size()
                                     - owners.stream().filter(without::contains).count()
-                            < needed(owners));
-        }
-
-        private int needed(List<NodeId> owners) {
-            return all ? owners.size() : Ring.majority(owners.size());
+                            < ChunkWrite.needed(owners, all));
         }
     }
 }

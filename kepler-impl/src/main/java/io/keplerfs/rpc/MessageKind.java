@@ -38,6 +38,8 @@ public enum MessageKind {
     REFERENCE_PULL(26),
     /** Chunks: check that you know these references and hold their chunks. */
     CHUNK_NEEDS(29),
+    /** Chunks: record the references of many chunks that are stored already. */
+    PIN_STORED(33),
     /** Return what this node holds, for the operator. */
     STATUS(30),
     /** Return or change the repair jobs of this node. */

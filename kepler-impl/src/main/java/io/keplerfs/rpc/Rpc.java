@@ -14,6 +14,9 @@ import java.util.concurrent.CompletableFuture;
  * path without the network.
  */
 public interface Rpc {
+    /** The reason with which a node refuses a kind of request that it does not know. Other releases look for this text. */
+    String UNKNOWN_KIND = "this node has a version without this request";
+
     NodeId self();
 
     /** Registers the server of a kind. Once per kind, before any message can arrive. */

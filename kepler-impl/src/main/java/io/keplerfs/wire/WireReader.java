@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -88,6 +90,14 @@ public final class WireReader {
 
     public UUID uuid() {
         return new UUID(int64(), int64());
+    }
+
+    public Map<String, String> pairs() {
+        Map<String, String> pairs = new HashMap<>();
+        for (int left = uint(); left > 0; left--) {
+            pairs.put(text(), text());
+        }
+        return pairs;
     }
 
     public NodeId node() {

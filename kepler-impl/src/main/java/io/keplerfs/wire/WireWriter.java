@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 
@@ -83,6 +85,13 @@ public final class WireWriter {
 
     public WireWriter uuid(UUID value) {
         return int64(value.getMostSignificantBits()).int64(value.getLeastSignificantBits());
+    }
+
+    /** A list of (text name, text value), ordered by name. */
+    public WireWriter pairs(Map<String, String> values) {
+        uint(values.size());
+        new TreeMap<>(values).forEach((name, value) -> text(name).text(value));
+        return this;
     }
 
     public WireWriter node(NodeId value) {

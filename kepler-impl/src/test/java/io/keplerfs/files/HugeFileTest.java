@@ -9,6 +9,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.sim.Figure;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
@@ -111,7 +112,7 @@ class HugeFileTest {
         long before = store.work;
         int manifestBytes = write(cluster, node, (long) chunks * CHUNK);
         final long writing = store.work - before;
-        int indexChunks = (chunks + Upload.IDS_PER_INDEX - 1) / Upload.IDS_PER_INDEX;
+        int indexChunks = (chunks + StreamChunker.IDS_PER_INDEX - 1) / StreamChunker.IDS_PER_INDEX;
         assertThat(store.referenced()).hasSize(chunks + indexChunks);
         assertThat(store.bytesWritten).as("index chunks alone").isEqualTo((long) chunks * ChunkId.BYTES);
 
@@ -163,12 +164,10 @@ class HugeFileTest {
     private static int write(VirtualCluster cluster, NodeContext node, long bytes) {
         AtomicLong numbers = new AtomicLong();
         VersionId version = new VersionId(new UUID(1, 1));
-        Upload upload = new Upload(
+        Upload upload = new Upload(node, new Pin(version, VirtualCluster.BUCKET, "huge"), PutOptions.defaults());
+        StreamChunker chunker = new StreamChunker(
                 node,
-                version,
-                VirtualCluster.BUCKET,
-                "huge",
-                PutOptions.defaults(),
+                upload,
                 buffer -> buffer.remaining() == CHUNK
                         ? SyntheticChunks.id(numbers.getAndIncrement())
                         : ChunkId.of(buffer));
@@ -178,7 +177,7 @@ class HugeFileTest {
                 ProgressListener.NONE,
                 node.calls(),
                 node.workers().blocking());
-        Manifest manifest = cluster.await(upload.store(source));
+        Manifest manifest = cluster.await(chunker.store(source));
         assertThat(upload.owners()).hasSize(1);
         RegisterKey key = new BucketRecord(0, BucketRecord.DEFAULT_SHARDS).registerOf(VirtualCluster.BUCKET, "huge");
         ChangeResult outcome = cluster.await(
@@ -207,7 +206,7 @@ class HugeFileTest {
             assertThat(read).as("chunk %d", place).isEqualTo(expected.array());
             assertThat(store.reads - readsBefore).isEqualTo(2);
             assertThat(store.bytesRead - bytesBefore)
-                    .isEqualTo((long) Math.min(chunks, Upload.IDS_PER_INDEX) * ChunkId.BYTES + LOOK_BYTES);
+                    .isEqualTo((long) Math.min(chunks, StreamChunker.IDS_PER_INDEX) * ChunkId.BYTES + LOOK_BYTES);
         }
     }
 }

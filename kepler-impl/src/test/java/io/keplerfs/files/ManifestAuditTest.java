@@ -229,7 +229,7 @@ class ManifestAuditTest {
 
     @Test
     void indexChunksAndTheChunksTheyListAreAudited() {
-        byte[] large = new byte[(Upload.MOST_DIRECT_IDS + 5) * VirtualNode.CHUNK];
+        byte[] large = new byte[(StreamChunker.MOST_DIRECT_IDS + 5) * VirtualNode.CHUNK];
         new Random(3).nextBytes(large);
         VirtualCluster cluster = withFile(large);
         List<ChunkId> data = chunks(large);

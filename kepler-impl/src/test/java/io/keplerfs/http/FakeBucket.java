@@ -12,6 +12,8 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
@@ -193,6 +195,16 @@ final class FakeBucket implements Bucket {
     /** Adds a conflict with this version as the loser. */
     void addConflict(FileInfo loser, byte[] content) {
         conflicts.put(loser.key() + "/" + loser.version(), new Stored(loser, content));
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+        throw new UnsupportedOperationException("joins are tested with real nodes");
+    }
+
+    @Override
+    public PartUploads partUploads() {
+        throw new UnsupportedOperationException("parts are tested with real nodes");
     }
 
     @Override

@@ -21,6 +21,9 @@ class RightsOfRoutesTest {
             case METRICS, BUCKETS, CLUSTER, EVENTS, VIEW, REPAIR -> "a key";
             case LISTING, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
             case FILE, CONFLICT -> reads ? "read box" : "write box";
+            case UPLOADS -> "read box";
+            case UPLOAD -> "write box";
+            case COPIES -> "a key"; // PartRoutesTest checks the buckets of its body
             case CHUNK -> "read *";
             case BUCKET -> "buckets box";
             case KEYS,

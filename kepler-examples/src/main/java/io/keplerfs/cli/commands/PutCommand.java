@@ -37,6 +37,7 @@ import picocli.CommandLine.TypeConversionException;
             "  kepler put report.pdf reports/2026/q3.pdf",
             "  kepler put *.jpg photos/holiday/ --create-bucket",
             "  tar c src | kepler put - backup/src.tar",
+"  kepler put --resume disk.img backup/  (after a put that broke off)",
             "  kepler put state.json app/state --if-match ETAG  (only if it has not changed)"
         })
 public final class PutCommand extends ClientCommand {
@@ -89,7 +90,10 @@ public final class PutCommand extends ClientCommand {
             description = "Retry a put with unknown outcome (exit code 6). The message of that put shows the id.")
     private Optional<VersionId> version = Optional.empty();
 
-    public PutCommand(CommandEnvironment environment) {
+    @Option(names = "--resume", description = "Go on with an upload of the same file that broke off, if there is one. Files above 64 MiB are sent in parts, which the cluster keeps for 7 days.")
+private boolean resume;
+
+public PutCommand(CommandEnvironment environment) {
         super(environment);
     }
 
@@ -107,7 +111,9 @@ public final class PutCommand extends ClientCommand {
         for (Upload upload : uploads) {
             if (!upload.source().equals(STANDARD_INPUT)) {
                 requireFile(Path.of(upload.source()));
-            }
+            } else if (resume) {
+throw new IllegalArgumentException("--resume needs a file, because standard input cannot be read again");
+}
         }
     }
 
@@ -135,12 +141,15 @@ public final class PutCommand extends ClientCommand {
 
     private FileInfo put(Bucket bucket, Upload upload, Progress progress) throws IOException {
         PutOptions options = putOptions().withProgress(progress.ofPut());
-        return upload.source().equals(STANDARD_INPUT)
+        if (resume) {
+return bucket.partUploads().resume(upload.key(), Path.of(upload.source()), options);
+}
+return upload.source().equals(STANDARD_INPUT)
                 ? bucket.put(upload.key(), environment().in(), options)
                 : bucket.put(upload.key(), Path.of(upload.source()), options);
     }
 
-    private static String receiptOf(FileInfo stored) {
+    static String receiptOf(FileInfo stored) {
         String copies = stored.receipt()
                 .map(receipt -> ", " + Amounts.of(receipt.fsyncedCopies(), "copy", "copies") + " on disk"
                         + (receipt.pending().isEmpty()
@@ -162,7 +171,7 @@ public final class PutCommand extends ClientCommand {
     private List<Upload> uploads() {
         FilePath target = target();
         List<String> sources = arguments.subList(0, arguments.size() - 1);
-        boolean isPrefix = target.key().isEmpty() || target.key().endsWith("/");
+        boolean isPrefix = target.isFolder();
         if (!isPrefix && sources.size() > 1) {
             throw new IllegalArgumentException(sources.size() + " files cannot all be stored as " + target
                     + ". To store them below it, end it with '/'");

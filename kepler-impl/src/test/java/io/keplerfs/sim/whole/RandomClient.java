@@ -13,6 +13,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -98,6 +99,7 @@ final class RandomClient {
             case 10 -> delete(node.get(), world.key(random), 0);
             case 11 -> interruptedPut(node.get(), world.key(random));
             case 12 -> rival(node.get());
+            case 13 -> copy(node.get(), world.key(random));
             default -> put(node.get(), world.key(random));
         }
     }
@@ -185,10 +187,41 @@ final class RandomClient {
     }
 
     private void send(WholeNode node, KeyHistory history, Call call, PutOptions options) {
-        CompletableFuture<FileInfo> put = random.nextBoolean()
-                ? bucket(node).putAsync(history.key, call.content, options)
-                : bucket(node).putAsync(history.key, new ByteArrayInputStream(call.content), options);
         boolean fast = options.durability() == Durability.FAST;
+        CompletableFuture<FileInfo> put;
+        if (!fast && call.content.length > WholeNode.INLINE && random.nextInt(4) == 0) {
+            put = new RandomPartUpload(world, random, history.key, call.content, options).run();
+        } else {
+            put = random.nextBoolean()
+                    ? bucket(node).putAsync(history.key, call.content, options)
+                    : bucket(node).putAsync(history.key, new ByteArrayInputStream(call.content), options);
+        }
+        await(node, call, put, fast);
+    }
+
+    /** Copies a version that others may replace meanwhile, as a whole or as two pieces. */
+    private void copy(WholeNode node, KeyHistory history) {
+        Optional<FileInfo> source = world.lastSeen(world.key(random).key);
+        if (source.isEmpty()) {
+            later();
+            return;
+        }
+        Call call = begin(node, history, Kind.PUT, 0, 0, world.contentOf(WholeSimulation.opOf(source.get())));
+        Piece whole = Piece.of(source.get());
+        List<Piece> pieces = call.content.length > WholeNode.CHUNK && random.nextBoolean()
+                ? List.of(whole.withRange(0, WholeNode.CHUNK), whole.withRange(WholeNode.CHUNK, Piece.TO_END))
+                : List.of(whole);
+        CompletableFuture<FileInfo> copy = bucket(node)
+                .joinAsync(history.key, pieces, options(call))
+                .whenComplete((file, failure) -> world.count(failure == null ? "COPY DONE" : "COPY FAILED"))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        CompletionFailures.unwrap(failure) instanceof NotFoundException
+                                ? new UnavailableException("the source is gone")
+                                : failure));
+        await(node, call, copy, false);
+    }
+
+    private void await(WholeNode node, Call call, CompletableFuture<FileInfo> put, boolean fast) {
         run(node, call.toString(), put, () -> end(call, Result.MAYBE), (info, failure) -> {
             written(call, failure);
             if (failure == null && info != null) {

@@ -1,0 +1,19 @@
+package io.keplerfs;
+
+import java.util.Optional;
+
+/**
+ * Describes one stored part of a {@link PartUpload}.
+ *
+ * @param number its place in the file, from 1
+ * @param sizeBytes its length
+ * @param tag names its content: the SHA-256 of the bytes in hexadecimal digits. A {@linkplain PartUpload#join joined} part has
+ *     32 digits that stand for version and range, because its bytes were not read
+ * @param receipt says where the part is durable. Present only in the result of a write
+ */
+public record PartInfo(int number, long sizeBytes, String tag, Optional<Receipt> receipt) {
+    /** Chooses this part with this content. */
+    public PartChoice choice() {
+        return new PartChoice(number, tag);
+    }
+}

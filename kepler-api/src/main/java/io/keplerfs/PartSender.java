@@ -1,0 +1,239 @@
+package io.keplerfs;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Sends one local file in parts. Confined to the calling thread, which also tells the progress. */
+final class PartSender {
+    /** Keeps the network busy while a node waits for the last fsync of a part. */
+    private static final int PARALLEL = 3;
+
+    private static final long PROGRESS_MILLIS = 200;
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private final Path source;
+    private final PartLayout layout;
+    private final PutOptions options;
+    private final Map<Integer, PartChoice> stored = new TreeMap<>();
+    private final Deque<Transfer> running = new ArrayDeque<>();
+    private long storedBytes;
+    private long toldBytes;
+
+    private record Transfer(int part, FileRange content, CompletableFuture<PartInfo> result) {}
+
+    PartSender(Path source, PutOptions options) throws IOException {
+        this.source = source;
+        this.layout = new PartLayout(Files.size(source));
+        this.options = options;
+        if (!Files.isRegularFile(source)) {
+            throw new FileSystemException(source.toString(), null, "only a regular file can be sent in parts");
+        }
+    }
+
+    /** Goes on with the fitting upload that has the most parts, or begins one. */
+    FileInfo resume(PartUploads uploads, String key) throws IOException {
+        PartUpload best = null;
+        List<PartInfo> bestParts = List.of();
+        // The uploads of the key itself come before those of longer keys.
+        for (PartUploadInfo found : uploads.listPage(ListOptions.prefix(key)).uploads()) {
+            if (found.key().equals(key) && fits(found)) {
+                PartUpload upload = uploads.get(key, found.id());
+                List<PartInfo> parts = upload.parts();
+                if (parts.size() > bestParts.size() && areOfSource(parts)) {
+                    best = upload;
+                    bestParts = parts;
+                }
+            }
+        }
+        return send(best == null ? uploads.begin(key, Optional.of(layout), options) : best, bestParts);
+    }
+
+    private boolean fits(PartUploadInfo upload) {
+        return upload.layout().equals(Optional.of(layout))
+                && upload.contentType().equals(options.contentType())
+                && upload.metadata().equals(options.metadata());
+    }
+
+    private boolean areOfSource(List<PartInfo> parts) throws IOException {
+        for (PartInfo part : parts) {
+            try (FileRange local = new FileRange(source, layout, part.number())) {
+                if (!local.sha256().equals(part.tag())) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** @param present the parts that need not be sent */
+    FileInfo send(PartUpload upload, List<PartInfo> present) throws IOException {
+        present.forEach(this::note);
+        try {
+            sendMissing(upload);
+            return complete(upload);
+        } catch (IOException | RuntimeException failure) {
+            for (Transfer transfer : running) {
+                transfer.content().close();
+            }
+            if (!mayPass(failure)) {
+                abort(upload, failure);
+            }
+            throw failure;
+        }
+    }
+
+    private void sendMissing(PartUpload upload) throws IOException {
+        for (int part = 1; part <= layout.parts(); part++) {
+            if (!stored.containsKey(part)) {
+                running.addLast(start(upload, part));
+            }
+            while (running.size() == PARALLEL || (part == layout.parts() && !running.isEmpty())) {
+                finishFirst(upload);
+            }
+        }
+        tellProgress();
+    }
+
+    private Transfer start(PartUpload upload, int part) throws IOException {
+        FileRange content = new FileRange(source, layout, part);
+        PutOptions silent = options.withProgress(ProgressListener.NONE);
+        return new Transfer(
+                part, content, Waiting.withoutCallbackExecutor(upload).putAsync(part, content, silent));
+    }
+
+    private void finishFirst(PartUpload upload) throws IOException {
+        Retries retries = new Retries();
+        while (true) {
+            int part = running.getFirst().part();
+            try {
+                note(awaitFirst());
+                return;
+            } catch (KeplerException failure) {
+                if (!retries.pauseAfter(failure)) {
+                    // Whatever has become of the part, the file was not written.
+                    throw mayPass(failure) ? stopped(failure) : failure;
+                }
+                running.addFirst(start(upload, part));
+            }
+        }
+    }
+
+    private UnavailableException stopped(KeplerException cause) {
+        return new UnavailableException(
+                "the upload of " + source + " has stopped after " + stored.size() + " of " + layout.parts()
+                        + " parts. 'kepler put --resume' or PartUploads.resume goes on from there. The reason: "
+                        + cause.getMessage(),
+                cause);
+    }
+
+    private PartInfo awaitFirst() throws IOException {
+        CompletableFuture<PartInfo> result = running.getFirst().result();
+        try {
+            do {
+                tellProgress();
+            } while (!endsSoon(result));
+            return Waiting.forResult(result);
+        } finally {
+            running.removeFirst().content().close();
+        }
+    }
+
+    /** Also true if this thread is interrupted. Throws the failure of the local file. */
+    private static boolean endsSoon(CompletableFuture<?> transfer) throws IOException {
+        try {
+            transfer.get(PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException stillRunning) {
+            return false;
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof IOException local && !(local instanceof KeplerException)) {
+                throw local;
+            }
+        }
+        return true;
+    }
+
+    private void note(PartInfo part) {
+        stored.put(part.number(), part.choice());
+        storedBytes += part.sizeBytes();
+    }
+
+    /** Progress never falls, even if a part is sent again. */
+    private void tellProgress() {
+        long bytes = storedBytes
+                + running.stream()
+                        .mapToLong(transfer -> transfer.content().readBytes())
+                        .sum();
+        if (bytes > toldBytes) {
+            toldBytes = bytes;
+            options.progress().onProgress(bytes, layout.sizeBytes());
+        }
+    }
+
+    private FileInfo complete(PartUpload upload) throws KeplerException {
+        Retries retries = new Retries();
+        IndeterminateException inDoubt = null;
+        while (true) {
+            try {
+                return upload.complete(
+                        List.copyOf(stored.values()), inDoubt == null ? options : options.retryOf(inDoubt.version()));
+            } catch (KeplerException failure) {
+                inDoubt = failure instanceof IndeterminateException maybe ? maybe : inDoubt;
+                if (!retries.pauseAfter(failure)) {
+                    throw inDoubt == null || failure instanceof PreconditionFailedException ? failure : inDoubt;
+                }
+            }
+        }
+    }
+
+    private static void abort(PartUpload upload, Exception reason) {
+        try {
+            upload.abort();
+        } catch (KeplerException leftToExpiry) {
+            reason.addSuppressed(leftToExpiry);
+        }
+    }
+
+    /** Whether the same step may succeed later. Full disks do not count, because the parts help to fill them. */
+    private static boolean mayPass(Exception failure) {
+        return failure instanceof IndeterminateException
+                || (failure instanceof UnavailableException unavailable && !unavailable.isNoSpace());
+    }
+
+    /** Repeats one step until the timeout has passed since its first failure. */
+    private final class Retries {
+        private OptionalLong firstNanos = OptionalLong.empty();
+
+        /** Waits for the next attempt. False if there is none. */
+        boolean pauseAfter(KeplerException failure) {
+            long now = System.nanoTime();
+            firstNanos = OptionalLong.of(firstNanos.orElse(now));
+            if (!mayPass(failure)
+                    || Duration.ofNanos(now - firstNanos.getAsLong()).compareTo(options.timeout()) > 0) {
+                return false;
+            }
+            try {
+                Thread.sleep(PAUSE.toMillis());
+                return true;
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                return false;
+            }
+        }
+    }
+}

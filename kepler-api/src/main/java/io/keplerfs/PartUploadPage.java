@@ -1,0 +1,16 @@
+package io.keplerfs;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One page of unfinished uploads.
+ *
+ * @param uploads ordered by key. May be empty although more pages follow
+ * @param next the value for {@link ListOptions#withAfter} that gives the next page. Empty on the last page
+ */
+public record PartUploadPage(List<PartUploadInfo> uploads, Optional<String> next) {
+    public PartUploadPage {
+        uploads = List.copyOf(uploads);
+    }
+}

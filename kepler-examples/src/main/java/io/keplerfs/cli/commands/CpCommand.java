@@ -1,0 +1,59 @@
+package io.keplerfs.cli.commands;
+
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.KeplerException;
+import java.util.List;
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.cli.console.CommandEnvironment;
+import java.io.IOException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.GetOptions;
+import io.keplerfs.cli.console.Output;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Piece;
+import io.keplerfs.cli.console.JsonShapes;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Command;
+/** Copies a file within the cluster: {@code kepler cp}. */
+@Command(name = "cp", description = "Copies a file within the cluster. No byte moves, and the copy takes no room.", footer = {"", "Example:", "  kepler cp reports/q3.pdf archive/2026/"})
+public class CpCommand extends ClientCommand {
+    @Parameters(index = "0", paramLabel = "FROM", description = "BUCKET/KEY of the file.")
+    private FilePath from = new FilePath("", "");
+
+    @Parameters(index = "1", paramLabel = "TO", description = "BUCKET/KEY. A bucket, or a key that ends with '/', is extended with the name of the file.")
+    private FilePath to = new FilePath("", "");
+
+    @Option(names = "--if-absent", description = "Do not replace a file.")
+    private boolean ifAbsent;
+
+    
+
+    public CpCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    void check() {
+        if (from.requireKey().equals(target())) {
+            throw new IllegalArgumentException("source and target are the same file, " + from);
+        }
+    }
+
+    private FilePath target() {
+        return to.isFolder() ? new FilePath(to.bucket(), to.key() + from.lastName()) : to;
+    }
+
+    @Override
+    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        FileInfo source = cluster.bucket(from.bucket()).head(from.key(), GetOptions.defaults());
+        PutOptions options = ifAbsent ? PutOptions.ifAbsent() : PutOptions.defaults();
+        FileInfo copy = cluster.bucket(to.bucket()).join(target().key(), List.of(Piece.of(source)), options);
+        output.result(() -> PutCommand.receiptOf(copy), () -> JsonShapes.file(copy));
+        afterCopy(cluster.bucket(from.bucket()), source);
+        return ExitCode.OK;
+    }
+
+    void afterCopy(Bucket bucket, FileInfo source) throws KeplerException {}
+}

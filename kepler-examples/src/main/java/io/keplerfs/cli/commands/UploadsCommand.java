@@ -1,0 +1,63 @@
+package io.keplerfs.cli.commands;
+
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.Visible;
+import io.keplerfs.PartUpload;
+import java.io.IOException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUploadInfo;
+import java.time.temporal.ChronoUnit;
+import io.keplerfs.cli.console.Output;
+import com.google.gson.JsonObject;
+import io.keplerfs.PartUploads;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Command;
+/** Lists or aborts unfinished uploads in parts: {@code kepler uploads}. */
+@Command(name = "uploads", description = "Lists unfinished uploads. Their parts take room until they are resumed, aborted or 7 days old.",
+        footer = {"", "Examples:", "  kepler uploads backup", "  kepler uploads backup/disk.img --abort"})
+public final class UploadsCommand extends ClientCommand {
+    @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Only uploads whose key begins like this.")
+    private FilePath prefix = new FilePath("", "");
+
+    @Option(names = "--abort", description = "Abort them, also those that are running, and delete their parts.")
+    private boolean abort;
+
+    public UploadsCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        PartUploads uploads = cluster.bucket(prefix.bucket()).partUploads();
+        for (PartUploadInfo info : uploads.list(prefix.key())) {
+            PartUpload upload = uploads.get(info.key(), info.id());
+            long storedBytes = upload.parts().stream().mapToLong(PartInfo::sizeBytes).sum();
+            if (abort) {
+                upload.abort();
+            }
+            output.result(() -> asText(info, storedBytes), () -> asJson(info, storedBytes));
+        }
+        return ExitCode.OK;
+    }
+
+    private String asText(PartUploadInfo upload, long storedBytes) {
+        return upload.id() + "  " + Visible.name(upload.key()) + "  " + Amounts.bytes(storedBytes)
+                + upload.layout().map(layout -> " of " + Amounts.bytes(layout.sizeBytes())).orElse("")
+                + (abort ? "  aborted" : "  expires " + upload.expiresAt().truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    private JsonObject asJson(PartUploadInfo upload, long storedBytes) {
+        JsonObject json = new JsonObject();
+        json.addProperty("upload", upload.id());
+        json.addProperty("key", upload.key());
+        json.addProperty("storedBytes", storedBytes);
+        upload.layout().ifPresent(layout -> json.addProperty("sizeBytes", layout.sizeBytes()));
+        json.addProperty("expiresAt", upload.expiresAt().toString());
+        json.addProperty("aborted", abort);
+        return json;
+    }
+}

@@ -1,0 +1,117 @@
+package io.keplerfs.client;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.keplerfs.FileInfo;
+import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.Piece;
+import io.keplerfs.ProgressListener;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import okhttp3.HttpUrl;
+
+/** Serves one upload in parts over HTTP. Thread-safe. */
+record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFactory requests, GatewayClient client)
+        implements PartUpload, Waiting.Direct<PartUpload> {
+    @Override
+    public PartUpload direct() {
+        return new RemotePartUpload(bucket, key, id, requests, client.direct());
+    }
+
+    @Override
+    public CompletableFuture<PartUploadInfo> infoAsync() {
+        return client.async(
+                () -> client.send(requests.harmless("read " + this, "GET", this::url), ResponseJson::upload));
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        return client.async(() -> client.send(
+                requests.harmless("list the parts of " + this, "GET", () -> with(url(), "details", "")),
+                ResponseJson::parts));
+    }
+
+    @Override
+    public PartInfo put(int number, byte[] content) throws IOException {
+        return send(number, new BytesBody(content, ProgressListener.NONE), PutOptions.defaults());
+    }
+
+    @Override
+    public PartInfo put(int number, InputStream content, PutOptions options) throws IOException {
+        return send(number, new StreamBody(content, options.progress()), options);
+    }
+
+    @Override
+    public CompletableFuture<PartInfo> putAsync(int number, InputStream content, PutOptions options) {
+        return client.asyncUpload(() -> put(number, content, options));
+    }
+
+    private PartInfo send(int number, UploadBody body, PutOptions options) throws IOException {
+        return client.send(
+                requests.store(
+                        "put part " + number + " of " + this,
+                        () -> with(url(), "part", Integer.toString(number)),
+                        body,
+                        options),
+                ResponseJson::part);
+    }
+
+    @Override
+    public CompletableFuture<PartInfo> joinAsync(int number, Piece piece, PutOptions options) {
+        JsonObject to = new JsonObject();
+        to.addProperty("upload", id);
+        to.addProperty("part", number);
+        return client.write(() -> bucket.join(key, to, List.of(piece), options), ResponseJson::part);
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
+        return completeWith(new JsonObject(), options);
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
+        JsonArray chosen = new JsonArray();
+        for (PartChoice part : parts) {
+            JsonObject json = new JsonObject();
+            json.addProperty("part", part.number());
+            json.addProperty("tag", part.tag());
+            chosen.add(json);
+        }
+        JsonObject body = new JsonObject();
+        body.add("parts", chosen);
+        return completeWith(body, options);
+    }
+
+    private CompletableFuture<FileInfo> completeWith(JsonObject body, PutOptions options) {
+        return client.write(
+                () -> requests.store("complete " + this, this::url, RequestFactory.body(body), options),
+                ResponseJson::fileInfo);
+    }
+
+    @Override
+    public CompletableFuture<Void> abortAsync() {
+        return client.async(
+                () -> client.send(requests.harmless("abort " + this, "DELETE", this::url), response -> null));
+    }
+
+    private HttpUrl url() {
+        return with(ApiUrls.upload(bucket.name(), key), "upload", id);
+    }
+
+    private static HttpUrl with(HttpUrl url, String parameter, String value) {
+        return url.newBuilder().addQueryParameter(parameter, value).build();
+    }
+
+    @Override
+    public String toString() {
+        return "upload " + id + " of " + bucket.name() + "/" + key;
+    }
+}

@@ -1,0 +1,145 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Serves one upload in parts from this node. Thread-safe. */
+record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices services, AsyncCalls async)
+        implements PartUpload, Waiting.Direct<PartUpload> {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    @Override
+    public PartUpload direct() {
+        return new EmbeddedPartUpload(name, node, services, async.direct());
+    }
+
+    @Override
+    public String id() {
+        return name.id();
+    }
+
+    @Override
+    public CompletableFuture<PartUploadInfo> infoAsync() {
+        return async.read(
+                () -> read().thenApply(record -> services.partUploads().info(name, record)));
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        return async.read(() -> read().thenCompose(record -> record.state() == State.DONE
+                ? completedFuture(List.of())
+                : services.parts().list(name, TIMEOUT)));
+    }
+
+    private CompletableFuture<PartUploadRecord> read() throws InvalidRequestException {
+        name.check();
+        return services.partUploads().read(name, TIMEOUT).thenCompose(found -> PartUploadRecords.require(name, found));
+    }
+
+    @Override
+    public PartInfo put(int number, InputStream content, PutOptions options) throws IOException {
+        return streams().onCaller(name.toString(), content, options, putOf(number, options));
+    }
+
+    @Override
+    public CompletableFuture<PartInfo> putAsync(int number, InputStream content, PutOptions options) {
+        return streams().onWorker(name.toString(), content, options, putOf(number, options));
+    }
+
+    private StreamCalls streams() {
+        return new StreamCalls(node, async, services.workerUploadPermits());
+    }
+
+    private StreamCalls.Put<PartInfo> putOf(int number, PutOptions options) {
+        return source -> {
+            check(options);
+            return services.parts().put(name, number, source, options);
+        };
+    }
+
+    @Override
+    public CompletableFuture<PartInfo> joinAsync(int number, Piece piece, PutOptions options) {
+        return async.write(node.newId(), unused -> {
+            check(options);
+            NameRules.checkPieces(List.of(piece));
+            return services.parts().join(name, number, piece, options);
+        });
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
+        return async.write(
+                services.writer().version(options.version()),
+                version -> completion(options, version).run(Optional.empty()));
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
+        List<PartChoice> fixed = List.copyOf(parts);
+        return async.write(
+                services.writer().version(options.version()),
+                version -> completion(options, version).run(Optional.of(PartCompletion.tagsOf(fixed))));
+    }
+
+    private PartCompletion completion(PutOptions options, VersionId version) throws InvalidRequestException {
+        check(options);
+        return new PartCompletion(node, services, name, options.isRetry() ? options : options.withVersion(version));
+    }
+
+    @Override
+    public CompletableFuture<Void> abortAsync() {
+        return async.read(() -> {
+            name.check();
+            return remove();
+        });
+    }
+
+    /** The second attempt learns what has become of a call that has won the race against the first. */
+    CompletableFuture<Void> remove() {
+        return removeIfOpen(lostRace -> removeIfOpen(CompletableFuture::failedFuture));
+    }
+
+    private CompletableFuture<Void> removeIfOpen(Function<Throwable, CompletableFuture<Void>> ifNotRemoved) {
+        return services.partUploads().settled(name, TIMEOUT).thenCompose(found -> {
+            if (found.isEmpty()) {
+                return completedFuture(null);
+            } else if (found.get().state() == State.DONE) {
+                return failedFuture(new PreconditionFailedException(name + " is complete. Delete the file instead"));
+            }
+            return services.partUploads()
+                    .removeIf(name, current -> current.state() == State.OPEN, TIMEOUT)
+                    .thenRun(() -> services.parts().deleteSoon(name))
+                    .exceptionallyCompose(ifNotRemoved);
+        });
+    }
+
+    private void check(PutOptions options) throws InvalidRequestException {
+        name.check();
+        FileJoiner.refuseFast(options);
+    }
+
+    @Override
+    public String toString() {
+        return name.toString();
+    }
+}

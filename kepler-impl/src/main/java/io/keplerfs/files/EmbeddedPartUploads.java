@@ -1,0 +1,73 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.ListOptions;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadPage;
+import io.keplerfs.PartUploads;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the uploads in parts of one bucket from this node. Thread-safe. */
+record EmbeddedPartUploads(String bucket, NodeContext node, FileServices services, AsyncCalls async)
+        implements PartUploads, Waiting.Direct<PartUploads> {
+    @Override
+    public PartUploads direct() {
+        return new EmbeddedPartUploads(bucket, node, services, async.direct());
+    }
+
+    @Override
+    public CompletableFuture<PartUpload> beginAsync(String key, Optional<PartLayout> layout, PutOptions options) {
+        return async.read(() -> {
+            NameRules.checkBucket(bucket);
+            NameRules.checkKey(key);
+            NameRules.checkMetadata(options.contentType(), options.metadata());
+            FileJoiner.refuseFast(options);
+            return services.buckets()
+                    .require(bucket, options.timeout())
+                    .thenCompose(
+                            record -> services.writer().checkConditionEarly(record.registerOf(bucket, key), options))
+                    .thenCompose(holds -> services.joiner().requireUpdatedMembers(options.timeout()))
+                    .thenCompose(updated -> node.newId())
+                    .thenCompose(id -> services.partUploads().create(bucket, key, id, layout, options))
+                    .thenApply(name -> get(key, name.id()));
+        });
+    }
+
+    @Override
+    public EmbeddedPartUpload get(String key, String id) {
+        return new EmbeddedPartUpload(new PartUploadName(bucket, key, id), node, services, async.ordinary());
+    }
+
+    @Override
+    public CompletableFuture<PartUploadPage> listPageAsync(ListOptions options) {
+        return async.read(() -> {
+            NameRules.checkBucket(bucket);
+            NameRules.checkPrefix(options.prefix());
+            return services.buckets()
+                    .require(bucket, PutOptions.DEFAULT_TIMEOUT)
+                    .thenCompose(exists -> page(options));
+        });
+    }
+
+    private CompletableFuture<PartUploadPage> page(ListOptions options) {
+        return services.lister().inTurn(() -> services.partUploads().list(bucket, options));
+    }
+
+    /** Aborts the uploads of a deleted bucket. Never fails: an upload that is left expires. */
+    CompletableFuture<Void> abortAll(ListOptions from) {
+        return page(from)
+                .thenCompose(page -> node.loop()
+                        .forEach(
+                                page.uploads(),
+                                upload -> get(upload.key(), upload.id()).remove())
+                        .thenApply(aborted -> page.next()))
+                .thenCompose(next ->
+                        next.map(after -> abortAll(from.withAfter(after))).orElseGet(() -> completedFuture(null)))
+                .exceptionally(leftToExpiry -> null);
+    }
+}

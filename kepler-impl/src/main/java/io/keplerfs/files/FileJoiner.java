@@ -1,0 +1,203 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.replication.StoredChunkPins;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Copies files, and joins pieces of them. Thread-safe. */
+final class FileJoiner {
+    /** Each join holds up to a few megabytes of ids and hints. */
+    private static final int MOST_RUNNING = 16;
+
+    private final NodeContext node;
+    private final CurrentVersionReader versions;
+    private final BucketCatalog buckets;
+    private final FileWriter writer;
+    private final AsyncSemaphore turns =
+            new AsyncSemaphore(MOST_RUNNING, "this node joins " + MOST_RUNNING + " files already");
+
+    /** Members that have shown that they can read joined files. */
+    private final Set<NodeId> updated = ConcurrentHashMap.newKeySet();
+
+    FileJoiner(NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, FileWriter writer) {
+        this.node = node;
+        this.versions = versions;
+        this.buckets = buckets;
+        this.writer = writer;
+    }
+
+    static void refuseFast(PutOptions options) throws InvalidRequestException {
+        if (options.durability() == Durability.FAST) {
+            throw new InvalidRequestException(
+                    "copies and uploads in parts need other nodes, so they cannot be fast. Use durability quorum or all");
+        }
+    }
+
+    /** @param options with a version id */
+    CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
+        return requireUpdatedMembers(options.timeout())
+                .thenCompose(all -> pieces.size() == 1
+                        ? find(pieces.get(0), options.timeout())
+                                .thenCompose(source -> copy(bucket, key, source, options))
+                        : write(
+                                bucket,
+                                key,
+                                options,
+                                join -> addAll(join, pieces, options.timeout()),
+                                FileWriter.CommitGate.OPEN))
+                .exceptionallyCompose(failure ->
+                        options.isRetry() && CompletionFailures.unwrap(failure) instanceof NotFoundException gone
+                                ? earlierAttempt(bucket, key, options, gone)
+                                : failedFuture(failure));
+    }
+
+    private CompletableFuture<Manifest> addAll(Join join, List<Piece> pieces, Duration timeout) {
+        // All pieces of one file must be of one version.
+        Map<RegisterKey, VersionId> seen = new HashMap<>();
+        return node.loop()
+                .forEach(
+                        IntStream.range(0, pieces.size()).boxed().toList(),
+                        at -> find(pieces.get(at), timeout)
+                                .thenCompose(
+                                        source -> seen.computeIfAbsent(source.register(), first -> source.version())
+                                                        .equals(source.version())
+                                                ? join.add(at + 1, "", source)
+                                                : failedFuture(new UnavailableException(
+                                                        ManifestCommitter.name(source.register())
+                                                                + " was replaced during the join. Try again"))))
+                .thenCompose(added -> join.finish());
+    }
+
+    private CompletableFuture<FileInfo> copy(String bucket, String key, StoredRange source, PutOptions given) {
+        PutOptions options = source.isWhole() ? inherit(source.manifest(), given) : given;
+        try {
+            NameRules.checkMetadata(options.contentType(), options.metadata());
+        } catch (InvalidRequestException tooLong) {
+            return failedFuture(tooLong);
+        }
+        return source.manifest().content() instanceof Manifest.Inline inline
+                ? source.bytesOf(inline)
+                        .thenCompose(bytes -> writer.putInline(
+                                bucket, key, bytes, options, options.version().orElseThrow()))
+                : write(bucket, key, options, join -> join.copy(source), FileWriter.CommitGate.OPEN);
+    }
+
+    private static PutOptions inherit(Manifest source, PutOptions given) {
+        PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
+                ? given.withContentType(source.contentType())
+                : given;
+        return given.metadata().isEmpty() ? typed.withMetadata(source.metadata()) : typed;
+    }
+
+    /** Writes the file that a join builds. */
+    CompletableFuture<FileInfo> write(
+            String bucket,
+            String key,
+            PutOptions options,
+            Function<Join, CompletableFuture<Manifest>> build,
+            FileWriter.CommitGate gate) {
+        return turns.inTurn(
+                node.loop(),
+                options.timeout(),
+                () -> writer.putChunks(
+                        bucket, key, options, upload -> build.apply(new Join(node, versions, upload)), gate));
+    }
+
+    /** The source of a repeated join is gone. The first attempt may have found it, and may even have replaced it. */
+    private CompletableFuture<FileInfo> earlierAttempt(
+            String bucket, String key, PutOptions options, NotFoundException gone) {
+        VersionId version = options.version().orElseThrow();
+        return buckets.require(bucket, options.timeout()).thenCompose(record -> {
+            RegisterKey register = record.registerOf(bucket, key);
+            return node.registers()
+                    .resolve(register, version, options.timeout())
+                    .thenCompose(result -> {
+                        if (result instanceof WriteFateResult.Resolved resolved
+                                && resolved.fate() == WriteFateResult.Fate.NEVER) {
+                            return failedFuture(gone);
+                        } else if (result instanceof WriteFateResult.Resolved resolved
+                                && resolved.current().id().equals(version)
+                                && !resolved.current().absent()) {
+                            return completedFuture(
+                                    Manifest.of(resolved.current()).info(register, version));
+                        }
+                        return failedFuture(new IndeterminateException(
+                                gone.getMessage() + ", but an earlier attempt may have written version " + version
+                                        + ". Read the target to see what it holds",
+                                version));
+                    });
+        });
+    }
+
+    /** Reads the version that a piece names. */
+    CompletableFuture<StoredRange> find(Piece piece, Duration timeout) {
+        return buckets.require(piece.bucket(), timeout).thenCompose(record -> {
+            RegisterKey register = record.registerOf(piece.bucket(), piece.key());
+            return versions.newest(register, timeout).thenCompose(value -> range(piece, register, value));
+        });
+    }
+
+    private static CompletableFuture<StoredRange> range(Piece piece, RegisterKey register, RegisterValue value) {
+        String name = "the source " + ManifestCommitter.name(register);
+        if (value.absent()) {
+            return failedFuture(new NotFoundException(name + " does not exist"));
+        } else if (!piece.version().orElse(value.id()).equals(value.id())) {
+            return failedFuture(new NotFoundException(name + " has version " + value.id() + ", not "
+                    + piece.version().orElseThrow()));
+        }
+        Manifest manifest = Manifest.of(value);
+        long rest = manifest.sizeBytes() - piece.offset();
+        long length = piece.length() == Piece.TO_END ? Math.max(0, rest) : piece.length();
+        return length <= rest
+                ? completedFuture(
+                        new StoredRange(register, value.id(), manifest, piece.offset(), piece.offset() + length))
+                : failedFuture(new InvalidRequestException(name + " has " + manifest.sizeBytes()
+                        + " bytes, too few for " + length + " bytes from offset " + piece.offset()));
+    }
+
+    /** Fails during a rolling update. A node of an earlier release could neither read a joined file nor list its bucket. */
+    CompletableFuture<Void> requireUpdatedMembers(Duration timeout) {
+        return node.ownership(timeout)
+                .thenCompose(ownership -> CompletableFuture.allOf(ownership.allMembers().stream()
+                        .filter(member ->
+                                !updated.contains(member) && node.rpc().reachable(member))
+                        .map(this::requireUpdated)
+                        .toArray(CompletableFuture[]::new)));
+    }
+
+    private CompletableFuture<Void> requireUpdated(NodeId member) {
+        return StoredChunkPins.areKnownTo(node.rpc(), member).thenCompose(known -> {
+            if (known.orElse(false)) {
+                updated.add(member);
+            }
+            return known.orElse(true)
+                    ? completedFuture(null)
+                    : failedFuture(new UnavailableException(node.rpc().nameOf(member)
+                            + " runs a release without copies and uploads in parts. Update it first"));
+        });
+    }
+}

@@ -1,0 +1,138 @@
+package io.keplerfs.files;
+
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.Receipt;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.MalformedMessageException;
+import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An upload in parts, as its register stores it. {@link PartUploadRecords} has the changes of its state.
+ *
+ * <pre>
+ * u8 format = 1 | u8 state: 0 open, 1 completing, 2 done | long active | long size, -1 for any | text type | pairs
+ *     | bool, [ text if match ] | bool if absent | bool, [ long token ] | bool, [ attempt ]
+ * attempt   uuid version | uuid fence | text choice | long size | long date | bool, [ receipt ]
+ * receipt   text durability | uint copies | list of owner | list of pending owner
+ * </pre>
+ *
+ * @param activeMillis cluster time of the last part or change of state
+ * @param attempt the last completion. An open upload has one if that may have written a version which is replaced by now
+ */
+record PartUploadRecord(
+        State state,
+        long activeMillis,
+        Optional<PartLayout> layout,
+        String contentType,
+        Map<String, String> metadata,
+        WriteCondition condition,
+        Optional<Attempt> attempt) {
+    private static final int FORMAT = 1;
+
+    /**
+     * One attempt to commit the file, and its answer.
+     *
+     * @param fence an id of {@link UploadIdGenerator}, whose time limits the ballots of the commit
+     * @param choice hash of the chosen parts
+     */
+    record Attempt(
+            VersionId version,
+            VersionId fence,
+            String choice,
+            long sizeBytes,
+            long dateMillis,
+            Optional<Receipt> receipt) {
+        Attempt answered(FileInfo file) {
+            return new Attempt(
+                    version, fence, choice, file.sizeBytes(), file.modifiedAt().toEpochMilli(), file.receipt());
+        }
+
+        private void writeTo(WireWriter out) {
+            out.version(version)
+                    .version(fence)
+                    .text(choice)
+                    .int64(sizeBytes)
+                    .int64(dateMillis)
+                    .bool(receipt.isPresent());
+            receipt.ifPresent(known -> out.text(known.durability().word())
+                    .uint(known.fsyncedCopies())
+                    .list(known.owners(), WireWriter::node)
+                    .list(known.pending(), WireWriter::node));
+        }
+
+        private static Attempt read(WireReader in) {
+            return new Attempt(
+                    in.version(),
+                    in.version(),
+                    in.text(),
+                    in.int64(),
+                    in.int64(),
+                    in.bool() ? Optional.of(readReceipt(in)) : Optional.empty());
+        }
+
+        private static Receipt readReceipt(WireReader in) {
+            return new Receipt(
+                    Durability.parse(in.text()), in.uint(), in.list(WireReader::node), in.list(WireReader::node));
+        }
+    }
+
+    PartUploadRecord become(State next, Optional<Attempt> last, long nowMillis) {
+        return new PartUploadRecord(next, nowMillis, layout, contentType, metadata, condition, last);
+    }
+
+    /** The file of an upload that is done. */
+    FileInfo file(PartUploadName name) {
+        Attempt done = attempt.orElseThrow();
+        return new FileInfo(
+                name.bucket(),
+                name.key(),
+                done.sizeBytes(),
+                done.version(),
+                contentType,
+                metadata,
+                Instant.ofEpochMilli(done.dateMillis()),
+                done.receipt());
+    }
+
+    byte[] toBytes() {
+        WireWriter out = new WireWriter().u8(FORMAT).u8(state.ordinal()).int64(activeMillis);
+        out.int64(layout.map(PartLayout::sizeBytes).orElse(-1L))
+                .text(contentType)
+                .pairs(metadata);
+        out.bool(condition.ifMatch().isPresent());
+        condition.ifMatch().ifPresent(out::text);
+        Manifest.writeToken(out.bool(condition.onlyIfAbsent()), condition.token());
+        out.bool(attempt.isPresent());
+        attempt.ifPresent(last -> last.writeTo(out));
+        return out.toBytes();
+    }
+
+    /** Empty if the register holds no upload. */
+    static Optional<PartUploadRecord> of(RegisterValue value) {
+        if (value.absent()) {
+            return Optional.empty();
+        }
+        WireReader in = new WireReader(value.payload());
+        int format = in.u8();
+        if (format != FORMAT) {
+            throw new MalformedMessageException("upload record format " + format + ", this version reads " + FORMAT);
+        }
+        return Optional.of(new PartUploadRecord(
+                in.constant(State.class),
+                in.int64(),
+                Optional.of(in.int64()).filter(size -> size >= 0).map(PartLayout::new),
+                in.text(),
+                in.pairs(),
+                new WriteCondition(
+                        in.bool() ? Optional.of(in.text()) : Optional.empty(), in.bool(), Manifest.readToken(in)),
+                in.bool() ? Optional.of(Attempt.read(in)) : Optional.empty()));
+    }
+}

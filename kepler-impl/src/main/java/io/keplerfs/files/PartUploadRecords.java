@@ -1,0 +1,226 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.PartUploadPage;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.files.PartUploadRecord.Attempt;
+import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.register.BallotWindow;
+import io.keplerfs.register.Change;
+import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * Reads and changes the records of uploads in parts. The register of a record decides every race. Thread-safe.
+ *
+ * <pre>
+ *  begin --> OPEN --- all chunks are pinned ---> COMPLETING --- committed ---> DONE --- two days ---> (none)
+ *             |  ^------------ not committed --------'
+ *             '--- abort, or seven days without a part ---> (none)
+ * </pre>
+ *
+ * <p>The node that sets COMPLETING may commit the file only under the ballots of the next {@link #LONGEST_COMMIT}. If it dies, any
+ * node resolves the file's register under a later ballot. After that the commit has happened, or it never will.
+ */
+final class PartUploadRecords {
+    /** A commit takes two fsyncs. Callers wait for a dead node this long, which is half their usual timeout. */
+    static final Duration LONGEST_COMMIT = Duration.ofSeconds(15);
+
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(500);
+    private static final int DAYS_OPEN = 7;
+    private static final int DAYS_DONE = 2;
+
+    private final NodeContext node;
+    private final CurrentVersionReader versions;
+    private final BucketCatalog buckets;
+    private final ManifestCommitter committer;
+
+    PartUploadRecords(
+            NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, ManifestCommitter committer) {
+        this.node = node;
+        this.versions = versions;
+        this.buckets = buckets;
+        this.committer = committer;
+    }
+
+    /** @param unique a new id. The upload gets its hash, which tells nothing about the next id */
+    CompletableFuture<PartUploadName> create(
+            String bucket, String key, VersionId unique, Optional<PartLayout> layout, PutOptions options) {
+        PartUploadName name = new PartUploadName(bucket, key, Parts.shortHash(unique.toString()));
+        PartUploadRecord record = new PartUploadRecord(
+                State.OPEN,
+                nowMillis(),
+                layout,
+                options.contentType(),
+                options.metadata(),
+                WriteCondition.of(options),
+                Optional.empty());
+        return write(name, Change.overwriteWith(record.toBytes()), options.timeout())
+                .thenApply(written -> name);
+    }
+
+    CompletableFuture<Optional<PartUploadRecord>> read(PartUploadName name, Duration timeout) {
+        return versions.newest(name.record(), timeout).thenApply(PartUploadRecord::of);
+    }
+
+    static CompletableFuture<PartUploadRecord> require(PartUploadName name, Optional<PartUploadRecord> found) {
+        return found.map(CompletableFuture::completedFuture)
+                .orElseGet(() -> failedFuture(new NotFoundException(
+                        "there is no " + name + ". It was aborted, has expired or never began. Begin a new one")));
+    }
+
+    /** Reads a record that is not COMPLETING. Waits for the end of a commit, and settles one whose time is over. */
+    CompletableFuture<Optional<PartUploadRecord>> settled(PartUploadName name, Duration timeout) {
+        long begunNanos = node.loop().nanoTime();
+        return read(name, timeout).thenCompose(found -> {
+            if (found.isEmpty() || found.get().state() != State.COMPLETING) {
+                return completedFuture(found);
+            }
+            return settle(name, found.get(), timeout).thenCompose(tried -> {
+                Duration left = timeout.minusNanos(node.loop().nanoTime() - begunNanos);
+                return left.compareTo(LOOK_AGAIN) > 0
+                        ? settled(name, left)
+                        : failedFuture(
+                                new UnavailableException(name + " is being completed by another call. Ask again"));
+            });
+        });
+    }
+
+    /** Only pauses while this node's ballots are too early. Such a resolve sends nothing. */
+    private CompletableFuture<Void> settle(PartUploadName name, PartUploadRecord record, Duration timeout) {
+        Attempt attempt = record.attempt().orElseThrow();
+        BallotWindow later = BallotWindow.from(ballotsOf(attempt).belowTime());
+        return buckets.requireEvenDeleted(name.bucket(), timeout)
+                .thenCompose(bucket -> node.registers()
+                        .resolve(bucket.registerOf(name.bucket(), name.key()), attempt.version(), later, timeout))
+                .thenCompose(result -> result instanceof WriteFateResult.Resolved resolved
+                        ? conclude(name, record, resolved.fate(), timeout)
+                        : failedFuture(new UnavailableException("not yet")))
+                .exceptionallyCompose(notNow -> node.loop().elapsed(LOOK_AGAIN));
+    }
+
+    private CompletableFuture<Void> conclude(
+            PartUploadName name, PartUploadRecord record, WriteFateResult.Fate fate, Duration timeout) {
+        return switch (fate) {
+            case CURRENT, SUPERSEDED -> become(name, record, State.DONE, record.attempt(), timeout);
+            case PERHAPS -> become(name, record, State.OPEN, record.attempt(), timeout);
+            case NEVER -> become(name, record, State.OPEN, Optional.empty(), timeout);
+        };
+    }
+
+    static BallotWindow ballotsOf(Attempt attempt) {
+        return UploadIdGenerator.commitBallots(attempt.fence(), LONGEST_COMMIT);
+    }
+
+    /** Changes the state. Fails as unavailable if the record no longer has the state and attempt of {@code from}. */
+    CompletableFuture<Void> become(
+            PartUploadName name, PartUploadRecord from, State next, Optional<Attempt> attempt, Duration timeout) {
+        Change.Write write =
+                new Change.Write(from.become(next, attempt, nowMillis()).toBytes(), false);
+        return writeIf(
+                name,
+                current -> current.state() == from.state() && current.attempt().equals(from.attempt()),
+                write,
+                timeout);
+    }
+
+    /** Puts off the expiry, once in an hour. */
+    CompletableFuture<Void> touch(PartUploadName name, PartUploadRecord open, Duration timeout) {
+        return nowMillis() - open.activeMillis() < hour().toMillis()
+                ? completedFuture(null)
+                : become(name, open, State.OPEN, open.attempt(), timeout);
+    }
+
+    /** Removes the record if it still meets the condition. Otherwise it fails as unavailable. */
+    CompletableFuture<Void> removeIf(PartUploadName name, Predicate<PartUploadRecord> condition, Duration timeout) {
+        return writeIf(name, condition, new Change.Write(new byte[0], true), timeout);
+    }
+
+    private CompletableFuture<Void> writeIf(
+            PartUploadName name, Predicate<PartUploadRecord> condition, Change.Write write, Duration timeout) {
+        return write(
+                name,
+                current -> PartUploadRecord.of(current).filter(condition).isPresent()
+                        ? write
+                        : new Change.Refuse("changed"),
+                timeout);
+    }
+
+    /** Every failure counts as unavailable, because the other outcomes would seem to be about the file. */
+    private CompletableFuture<Void> write(PartUploadName name, Change change, Duration timeout) {
+        return node.newId()
+                .thenCompose(id -> committer.commit(name.record(), id, false, change, Durability.QUORUM, timeout))
+                .thenAccept(done -> {})
+                .exceptionallyCompose(failure -> failedFuture(new UnavailableException(
+                        CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
+                                ? "another call has changed " + name + " just now. Try again"
+                                : "too few nodes have confirmed the state of " + name + ". Try again",
+                        failure)));
+    }
+
+    /** Lists the uploads that are not done. */
+    CompletableFuture<PartUploadPage> list(String bucket, ListOptions options) {
+        String records = PartUploadName.RECORDS + bucket;
+        return node.list(
+                        records,
+                        BucketRecord.DEFAULT_SHARDS,
+                        options.prefix(),
+                        options.after().orElse(""),
+                        "",
+                        options.pageSize(),
+                        PutOptions.DEFAULT_TIMEOUT)
+                .thenApply(page -> new PartUploadPage(
+                        page.entries().stream()
+                                .map(entry -> info(
+                                        PartUploadName.of(new RegisterKey(records, 0, entry.key())),
+                                        PartUploadRecord.of(entry.value()).orElseThrow()))
+                                .filter(upload -> upload.state() != State.DONE)
+                                .toList(),
+                        page.next()));
+    }
+
+    PartUploadInfo info(PartUploadName name, PartUploadRecord record) {
+        return new PartUploadInfo(
+                name.key(),
+                name.id(),
+                record.state(),
+                record.layout(),
+                record.contentType(),
+                record.metadata(),
+                node.loop().dateOf(expiryMillis(record)));
+    }
+
+    boolean isExpired(PartUploadRecord record) {
+        return record.state() != State.COMPLETING && expiryMillis(record) <= nowMillis();
+    }
+
+    /** One hour more, because a part may have come that long after the time in the record. */
+    private long expiryMillis(PartUploadRecord record) {
+        int days = record.state() == State.DONE ? DAYS_DONE : DAYS_OPEN;
+        return record.activeMillis() + hour().multipliedBy(24L * days + 1).toMillis();
+    }
+
+    /** The longest upload is a day. Simulations have shorter days. */
+    Duration hour() {
+        return node.limits().longestUpload().dividedBy(24);
+    }
+
+    private long nowMillis() {
+        return node.loop().time().millis();
+    }
+}

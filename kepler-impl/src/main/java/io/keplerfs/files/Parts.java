@@ -1,0 +1,172 @@
+package io.keplerfs.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.hash.Hashing;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.ChunkId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Stores, lists and deletes the parts of uploads. A part is an ordinary file in a reserved bucket, so repair and collection treat it
+ * like any other. It is never inline, and its metadata holds its tag. Thread-safe.
+ */
+final class Parts {
+    private static final String TAG = "tag";
+
+    private final NodeContext node;
+    private final PartUploadRecords records;
+    private final FileWriter writer;
+    private final FileJoiner joiner;
+    private final Lister lister;
+
+    Parts(NodeContext node, PartUploadRecords records, FileWriter writer, FileJoiner joiner, Lister lister) {
+        this.node = node;
+        this.records = records;
+        this.writer = writer;
+        this.joiner = joiner;
+        this.lister = lister;
+    }
+
+    CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
+        RegisterKey part = name.part(number);
+        Supplier<String> sha256 = source.startSha256();
+        return whileOpen(
+                name,
+                number,
+                given.timeout(),
+                record -> writer.putChunks(
+                        part.bucket(),
+                        part.key(),
+                        plain(given),
+                        upload -> new StreamChunker(node, upload, ChunkId::of)
+                                .store(source)
+                                .thenCompose(manifest -> tagged(record, number, manifest, sha256.get())),
+                        FileWriter.CommitGate.of(source)));
+    }
+
+    CompletableFuture<PartInfo> join(PartUploadName name, int number, Piece piece, PutOptions given) {
+        RegisterKey part = name.part(number);
+        return whileOpen(
+                name,
+                number,
+                given.timeout(),
+                record -> joiner.find(piece, given.timeout()).thenCompose(source -> {
+                    String tag = shortHash(source.version() + " " + source.offset() + " " + source.end());
+                    return joiner.write(
+                            part.bucket(),
+                            part.key(),
+                            plain(given),
+                            join -> join.copy(source).thenCompose(manifest -> tagged(record, number, manifest, tag)),
+                            FileWriter.CommitGate.OPEN);
+                }));
+    }
+
+    /** The options without anything that describes a file. */
+    static PutOptions plain(PutOptions given) {
+        return PutOptions.defaults().withDurability(given.durability()).withTimeout(given.timeout());
+    }
+
+    /** 32 hexadecimal digits of the SHA-256 of a text. */
+    static String shortHash(String text) {
+        return Hashing.sha256().hashString(text, UTF_8).toString().substring(0, 32);
+    }
+
+    /** Reads the record before and after the write. {@link PartSweep} deletes a part whose upload has ended in between. */
+    private CompletableFuture<PartInfo> whileOpen(
+            PartUploadName name,
+            int number,
+            Duration timeout,
+            Function<PartUploadRecord, CompletableFuture<FileInfo>> write) {
+        return requireOpen(name, timeout)
+                .thenCompose(record -> {
+                    int most = record.layout().map(PartLayout::parts).orElse(PartUpload.MAX_PARTS);
+                    return number < 1 || number > most
+                            ? failedFuture(new InvalidRequestException(
+                                    name + " has the parts 1 to " + most + ", not " + number))
+                            : records.touch(name, record, timeout).thenCompose(touched -> write.apply(record));
+                })
+                .thenCompose(file -> requireOpen(name, timeout)
+                        .thenApply(still -> new PartInfo(
+                                number, file.sizeBytes(), file.metadata().getOrDefault(TAG, ""), file.receipt())));
+    }
+
+    private CompletableFuture<PartUploadRecord> requireOpen(PartUploadName name, Duration timeout) {
+        return records.settled(name, timeout)
+                .thenCompose(found -> PartUploadRecords.require(name, found))
+                .thenCompose(record -> record.state() == State.OPEN
+                        ? completedFuture(record)
+                        : failedFuture(new NotFoundException(name + " is complete and takes no more parts")));
+    }
+
+    private static CompletableFuture<Manifest> tagged(PartUploadRecord record, int number, Manifest part, String tag) {
+        long expected = record.layout().map(layout -> layout.lengthOf(number)).orElse(part.sizeBytes());
+        return part.sizeBytes() == expected
+                ? completedFuture(part.withMetadata(Map.of(TAG, tag)))
+                : failedFuture(new InvalidRequestException(
+                        "part " + number + " needs " + expected + " bytes, but has " + part.sizeBytes()));
+    }
+
+    CompletableFuture<List<PartInfo>> list(PartUploadName name, Duration timeout) {
+        List<PartInfo> found = new ArrayList<>();
+        return forEach(name, timeout, part -> completedFuture(found.add(info(part))))
+                .thenApply(done -> found);
+    }
+
+    static PartInfo info(StoredRange part) {
+        return new PartInfo(
+                PartUploadName.numberOf(part.register()),
+                part.end(),
+                part.manifest().metadata().getOrDefault(TAG, ""),
+                Optional.empty());
+    }
+
+    /** Passes on one part after the other, by number. Only one page of their manifests is in memory. */
+    CompletableFuture<Void> forEach(
+            PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
+        return forEachAfter("", name, timeout, step);
+    }
+
+    private CompletableFuture<Void> forEachAfter(
+            String after, PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
+        String bucket = PartUploadName.PARTS + name.bucket();
+        return lister.inTurn(() ->
+                        node.list(bucket, BucketRecord.DEFAULT_SHARDS, name.id(), after, "", Lister.BATCH, timeout))
+                .thenCompose(page -> node.loop()
+                        .forEach(
+                                page.entries(),
+                                entry -> step.apply(StoredRange.whole(
+                                        BucketRecord.UNRECORDED.registerOf(bucket, entry.key()), entry.value())))
+                        .thenApply(done -> page.next()))
+                .thenCompose(next ->
+                        next.map(key -> forEachAfter(key, name, timeout, step)).orElseGet(() -> completedFuture(null)));
+    }
+
+    /** Deletes the parts of an upload that has ended, in the background. {@link PartSweep} deletes what this leaves. */
+    void deleteSoon(PartUploadName name) {
+        forEach(name, PutOptions.DEFAULT_TIMEOUT, part -> delete(part.register()));
+    }
+
+    CompletableFuture<Boolean> delete(RegisterKey part) {
+        return node.newId().thenCompose(id -> writer.delete(part.bucket(), part.key(), DeleteOptions.defaults(), id));
+    }
+}

@@ -1,0 +1,57 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.wire.PushedStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Runs a call that reads a stream of the application, for a file or a part. It chooses the thread that reads. Thread-safe.
+ *
+ * @param permits one for each stream that a worker waits for
+ */
+record StreamCalls(NodeContext node, AsyncCalls async, Semaphore permits) {
+    /** Starts to store a stream, or refuses the arguments of the call. */
+    interface Put<T> {
+        CompletableFuture<T> start(UploadSource source) throws InvalidRequestException;
+    }
+
+    /** @param what the name of the file, for messages */
+    <T> T onCaller(String what, InputStream content, PutOptions options, Put<T> put) throws IOException {
+        UploadSource source = UploadSource.onCaller(what, content, options.progress(), node.calls());
+        return node.calls().run(node.calls().writing(source.commit()), () -> source.waitFor(put.start(source)));
+    }
+
+    <T> CompletableFuture<T> onWorker(String what, InputStream content, PutOptions options, Put<T> put) {
+        return content instanceof PushedStream pushed
+                ? on(pushed::whenReadable, what, content, options, put)
+                : on(node.workers().blocking(), what, content, options, source -> withPermit(source, put));
+    }
+
+    <T> CompletableFuture<T> on(Executor reader, String what, InputStream content, PutOptions options, Put<T> put) {
+        UploadSource source = UploadSource.onWorker(what, content, options.progress(), node.calls(), reader);
+        return async.upload(source, () -> put.start(source));
+    }
+
+    private <T> CompletableFuture<T> withPermit(UploadSource source, Put<T> put) throws InvalidRequestException {
+        if (!permits.tryAcquire()) {
+            return failedFuture(
+                    new UnavailableException(
+                            "this node reads the streams of " + FileServices.MOST_WORKER_UPLOADS
+                                    + " async puts already. Wait for one of them, or call put, which reads on your own thread"));
+        }
+        try {
+            return put.start(source).whenComplete((done, failure) -> permits.release());
+        } catch (InvalidRequestException | RuntimeException refused) {
+            permits.release();
+            throw refused;
+        }
+    }
+}

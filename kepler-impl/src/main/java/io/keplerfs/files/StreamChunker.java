@@ -1,0 +1,248 @@
+package io.keplerfs.files;
+
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.replication.ChunkRef;
+import io.keplerfs.replication.ChunkWrite;
+import io.keplerfs.values.ChunkId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Cuts a put into chunks. Reads the caller's stream into pooled buffers, hashes each on a worker while the next one is
+ * filled, and sends several at a time to their owners. Confined to the loop. Blocks no thread but the one that reads the
+ * stream.
+ */
+final class StreamChunker {
+    /** Chunks that were read and are not yet durable. Enough to overlap hashing, network and fsyncs. */
+    private static final int WINDOW = 6;
+    /** A stream that needs longer for a chunk is slow. */
+    private static final Duration LONGEST_FILL = Duration.ofSeconds(1);
+    /** Time between two looks at how full a buffer is. */
+    private static final Duration CHECK_FILL = Duration.ofMillis(100);
+
+    /** Most chunk ids in the manifest itself. A longer list goes into index chunks. */
+    static final int MOST_DIRECT_IDS = 1000;
+    /** Chunk ids per index chunk: 256 KiB, the hashes of 32 GiB of data. */
+    static final int IDS_PER_INDEX = 8192;
+
+    private final NodeContext node;
+    private final Upload upload;
+    private final PutOptions options;
+    private final Function<ByteBuffer, ChunkId> hash;
+    private final ChunkIdList dataIds = new ChunkIdList();
+    private final Deque<SentChunk> window = new ArrayDeque<>();
+
+    private final CompletableFuture<Manifest> stored = new CompletableFuture<>();
+    /** Whether the stream was slow and had to give its buffer back. Its next chunk then begins without one. */
+    private boolean slow;
+
+    private long sizeBytes;
+
+    /** One chunk from the moment it was read until it is durable. */
+    private record SentChunk(CompletableFuture<ChunkWrite> write, CompletableFuture<ChunkId> id, int bytes) {}
+
+    /** @param hash runs on a worker. Tests replace it, because they cannot hash a terabyte */
+    StreamChunker(NodeContext node, Upload upload, Function<ByteBuffer, ChunkId> hash) {
+        this.node = node;
+        this.upload = upload;
+        this.options = upload.options();
+        this.hash = hash;
+    }
+
+    /**
+     * Stores the stream to its end. Completes when every chunk is as durable as asked for. Thread-safe. Called once.
+     */
+    CompletableFuture<Manifest> store(UploadSource source) {
+        source.onCancel(this::fail);
+        node.loop().execute(() -> readNext(source));
+        return stored;
+    }
+
+    /** Stops reading and sending. Requests that are under way end by themselves. Thread-safe. */
+    private void fail(@Nullable Throwable why) {
+        stored.completeExceptionally(
+                why == null ? new IllegalStateException("the upload failed for an unknown reason") : why);
+    }
+
+    private boolean hasEnded() {
+        return stored.isDone();
+    }
+
+    private void readNext(UploadSource source) {
+        if (window.size() >= WINDOW) {
+            awaitFirst(dataIds, () -> readNext(source));
+        } else if ((slow || isUnprovenInCrowd(source)) && !hasEnded()) {
+            read(new IncomingChunk(node, null), source);
+        } else {
+            withBuffer(buffer -> read(new IncomingChunk(node, buffer), source));
+        }
+    }
+
+    /**
+     * It takes a moment to find out that a stream is slow, and hundreds of such moments would hold up all other uploads. So a new
+     * stream of the gateway joins a long queue for buffers only with a whole chunk.
+     */
+    private boolean isUnprovenInCrowd(UploadSource source) {
+        return source.isPushed()
+                && sizeBytes == 0
+                && node.limits().uploadBuffers().isCrowded()
+                && IncomingChunk.canUseFile(node);
+    }
+
+    private void withBuffer(Consumer<ByteBuffer> use) {
+        node.loop().when(node.limits().uploadBuffers().acquire(node.loop(), options.timeout()), (buffer, failure) -> {
+            if (buffer == null) {
+                fail(failure);
+            } else if (hasEnded()) {
+                node.limits().uploadBuffers().release(buffer);
+            } else {
+                use.accept(buffer);
+            }
+        });
+    }
+
+    private void read(IncomingChunk chunk, UploadSource source) {
+        long begunNanos = node.loop().nanoTime();
+        CompletableFuture<@Nullable ByteBuffer> read =
+                source.fill(chunk, node.limits().chunkSizeBytes());
+        if (source.mayBlock()) {
+            checkSpeed(chunk, begunNanos, read);
+        }
+        read.whenComplete((buffer, failure) -> {
+            if (failure == null) {
+                node.loop().execute(() -> {
+                    slow = buffer == null && node.loop().nanoTime() - begunNanos > LONGEST_FILL.toNanos();
+                    if (buffer == null) {
+                        load(chunk, source);
+                    } else {
+                        filled(buffer, source);
+                    }
+                });
+            } else {
+                // Not on the loop: the stream may have failed because the node was closed, and the loop with it.
+                chunk.close();
+                fail(failure);
+            }
+        });
+    }
+
+    /** Takes the buffer from a slow stream when another upload waits for one. */
+    private void checkSpeed(IncomingChunk chunk, long begunNanos, CompletableFuture<?> read) {
+        node.loop().schedule(CHECK_FILL, () -> {
+            if (!read.isDone()) {
+                double share = (double) (node.loop().nanoTime() - begunNanos) / LONGEST_FILL.toNanos();
+                node.workers().spooling().execute(() -> {
+                    try {
+                        if (chunk.keepsBuffer(share * node.limits().chunkSizeBytes())) {
+                            checkSpeed(chunk, begunNanos, read);
+                        }
+                    } catch (UnavailableException broken) {
+                        fail(broken);
+                    }
+                });
+            }
+        });
+    }
+
+    /** Gets a buffer for a chunk that a slow stream has completed in a file. */
+    private void load(IncomingChunk chunk, UploadSource source) {
+        CompletableFuture<ByteBuffer> loaded = node.limits()
+                .uploadBuffers()
+                .acquire(node.loop(), options.timeout())
+                .thenApplyAsync(chunk::load, node.workers().spooling());
+        loaded.whenCompleteAsync(
+                (buffer, failure) -> chunk.close(), node.workers().spooling());
+        node.loop().when(loaded, (buffer, failure) -> {
+            if (buffer == null) {
+                fail(failure);
+            } else {
+                filled(buffer, source);
+            }
+        });
+    }
+
+    private void filled(ByteBuffer buffer, UploadSource source) {
+        boolean last = buffer.limit() < buffer.capacity();
+        if (hasEnded() || !buffer.hasRemaining()) {
+            node.limits().uploadBuffers().release(buffer);
+        } else {
+            sizeBytes += buffer.limit();
+            send(buffer);
+        }
+        if (last) {
+            awaitAll(dataIds, this::describe);
+        } else {
+            readNext(source);
+        }
+    }
+
+    private void send(ByteBuffer buffer) {
+        int bytes = buffer.remaining();
+        CompletableFuture<ChunkId> id = CompletableFuture.supplyAsync(
+                () -> hash.apply(buffer), node.workers().hashing());
+        CompletableFuture<ChunkWrite> write = upload.send(id, buffer);
+        CompletableFuture<Void> sent = write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null);
+        write.thenCompose(ChunkWrite::awaited)
+                .whenComplete((done, failure) -> node.limits().uploadBuffers().replace(buffer, sent));
+
+        window.add(new SentChunk(write, id, bytes));
+    }
+
+    /** Waits until the oldest chunk in the window is durable, and records which owners have it. */
+    private void awaitFirst(ChunkIdList list, Runnable then) {
+        SentChunk chunk = window.remove();
+        CompletableFuture<ChunkWrite> durable =
+                chunk.write().thenCompose(write -> write.durable().thenApply(enough -> write));
+        node.loop().when(durable, (write, failure) -> {
+            if (write == null) {
+                fail(failure);
+            } else if (!hasEnded()) {
+                ChunkId id = chunk.id().join();
+                upload.note(new ChunkRef(id, chunk.bytes()), write);
+                list.add(id);
+                then.run();
+            }
+        });
+    }
+
+    private void awaitAll(ChunkIdList list, Runnable then) {
+        if (window.isEmpty()) {
+            then.run();
+        } else {
+            awaitFirst(list, () -> awaitAll(list, then));
+        }
+    }
+
+    /** Completes with the manifest. Stores index chunks first if the list of chunk ids is too long for it. */
+    private void describe() {
+        int chunkSize = node.limits().chunkSizeBytes();
+        if (dataIds.count() <= MOST_DIRECT_IDS) {
+            complete(new Manifest.Chunks(chunkSize, dataIds.ids(0, dataIds.count())));
+        } else {
+            describe(0, Math.min(IDS_PER_INDEX, chunkSize / ChunkId.BYTES), new ChunkIdList());
+        }
+    }
+
+    private void complete(Manifest.Content content) {
+        stored.complete(Manifest.of(upload.pin().upload(), sizeBytes, node.loop(), options, content));
+    }
+
+    private void describe(int from, int idsPerIndex, ChunkIdList indexIds) {
+        if (from >= dataIds.count()) {
+            complete(new Manifest.Tree(node.limits().chunkSizeBytes(), idsPerIndex, indexIds.ids(0, indexIds.count())));
+            return;
+        }
+        withBuffer(buffer -> {
+            send(buffer.put(dataIds.ids(from, Math.min(from + idsPerIndex, dataIds.count())))
+                    .flip());
+            awaitAll(indexIds, () -> describe(from + idsPerIndex, idsPerIndex, indexIds));
+        });
+    }
+}

@@ -1,0 +1,60 @@
+package io.keplerfs.http;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.Right;
+import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Serves {@code POST /v1/copies}: a file or a part out of stored bytes. Thread-safe, and never blocks. */
+record CopyRoute(KeplerCluster cluster, Admission admission) {
+    void serve(Exchange exchange, JsonObject body) throws RefusedRequestException {
+        AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch");
+        PutOptions options = OptionsParser.put(exchange.headers(), exchange.target.query(), body);
+        List<Piece> pieces = new ArrayList<>();
+        for (JsonObject from : JsonBody.objects(body, "from")) {
+            Piece piece = piece(from);
+            admission.require(exchange, Right.READ, piece.bucket(), piece.key());
+            pieces.add(piece);
+        }
+        if (!(body.get("to") instanceof JsonObject to)) {
+            throw RefusedRequestException.invalid("the field to needs an object with bucket and key");
+        }
+        write(exchange, pieces, to, options);
+    }
+
+    private static Piece piece(JsonObject from) throws RefusedRequestException {
+        AccessJson.allowOnly(from, "bucket", "key", "version", "offset", "length");
+        return new Piece(
+                AccessJson.required(from, "bucket"),
+                AccessJson.required(from, "key"),
+                AccessJson.text(from, "version").map(VersionId::parse),
+                JsonBody.number(from, "offset").orElse(0L),
+                JsonBody.number(from, "length").orElse(Piece.TO_END));
+    }
+
+    private void write(Exchange exchange, List<Piece> pieces, JsonObject to, PutOptions options)
+            throws RefusedRequestException {
+        AccessJson.allowOnly(to, "bucket", "key", "upload", "part");
+        Bucket bucket = cluster.bucket(AccessJson.required(to, "bucket"));
+        String key = AccessJson.required(to, "key");
+        admission.require(exchange, Right.WRITE, bucket.name(), key);
+        if (!to.has("upload") && !to.has("part")) {
+            exchange.then(
+                    bucket.joinAsync(key, pieces, options), file -> exchange.answer(FileUpload.reply(file, options)));
+        } else if (pieces.size() == 1) {
+            PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
+            exchange.then(
+                    upload.joinAsync(PartRoutes.number(AccessJson.required(to, "part")), pieces.get(0), options),
+                    part -> exchange.answer(Reply.json(PartRoutes.json(part))));
+        } else {
+            throw RefusedRequestException.invalid("a part is made of one piece, not " + pieces.size());
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package io.keplerfs.http;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Streams;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PartUploads;
+import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves {@code /v1/uploads}: files that arrive in parts. Thread-safe, and never blocks. */
+record PartRoutes(KeplerCluster cluster, FileUpload files) {
+    private static final String UPLOAD = "upload";
+    private static final String PART = "part";
+    private static final int SHA256_DIGITS = 64;
+
+    /** Begins an upload, or completes the one that the request names. */
+    void post(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        PutOptions options =
+                OptionsParser.put(exchange.headers(), target.query().without(UPLOAD), body);
+        if (options.durability() == Durability.FAST) {
+            throw RefusedRequestException.invalid("an upload in parts cannot be fast. Use durability quorum or all");
+        } else if (target.query().text(UPLOAD).isPresent()) {
+            complete(exchange, upload(target), body, options);
+            return;
+        }
+        AccessJson.allowOnly(body, "sizeBytes", "contentType", "ifNoneMatch", "ifMatch");
+        Optional<PartLayout> layout = JsonBody.number(body, "sizeBytes").map(PartLayout::new);
+        exchange.then(
+                uploads(target).beginAsync(target.key(), layout, options).thenCompose(PartUpload::infoAsync),
+                begun -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, json(begun))));
+    }
+
+    private static void complete(Exchange exchange, PartUpload upload, JsonObject body, PutOptions options)
+            throws RefusedRequestException {
+        AccessJson.allowOnly(body, "parts", "ifNoneMatch", "ifMatch");
+        CompletableFuture<FileInfo> file =
+                body.has("parts") ? upload.completeAsync(choices(body), options) : upload.completeAsync(options);
+        // Names and options are checked by now. So only the parts can be what is invalid.
+        exchange.then(
+                file.exceptionallyCompose(failure ->
+                        failedFuture(failure instanceof InvalidRequestException parts ? missing(parts) : failure)),
+                written -> exchange.answer(FileUpload.reply(written, PutOptions.defaults())));
+    }
+
+    private static RefusedRequestException missing(InvalidRequestException parts) {
+        return new RefusedRequestException(new Problem(
+                HttpResponseStatus.CONFLICT, "missing-parts", "Parts are missing", String.valueOf(parts.getMessage())));
+    }
+
+    private static List<PartChoice> choices(JsonObject body) throws RefusedRequestException {
+        List<PartChoice> choices = new ArrayList<>();
+        for (JsonObject part : JsonBody.objects(body, "parts")) {
+            choices.add(new PartChoice(number(AccessJson.required(part, PART)), AccessJson.required(part, "tag")));
+        }
+        return choices;
+    }
+
+    BodyReceiver put(Exchange exchange, RequestTarget target, Runnable roomAgain) throws RefusedRequestException {
+        PartUpload upload = upload(target);
+        int number = number(target.query().text(PART).orElse(""));
+        PutOptions options = OptionsParser.put(
+                exchange.headers(), target.query().without(UPLOAD).without(PART));
+        FileUpload.lengthOf(exchange);
+        BodyPipe pipe = files.pipe(exchange, roomAgain);
+        exchange.then(upload.putAsync(number, pipe, options), part -> exchange.answer(Reply.json(json(part))));
+        return pipe;
+    }
+
+    /** Describes or aborts an upload. */
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        PartUpload upload = upload(target);
+        if (exchange.request().method().equals(HttpMethod.DELETE)) {
+            target.query().allowOnly(UPLOAD);
+            exchange.then(upload.abortAsync(), done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
+            return;
+        }
+        target.query().allowOnly(UPLOAD, "details");
+        // The parts first: those of an upload that ends meanwhile must not look lost.
+        exchange.then(
+                upload.partsAsync(),
+                parts -> exchange.then(upload.infoAsync(), info -> {
+                    JsonObject json = json(info);
+                    json.add("parts", ranges(parts));
+                    Streams.findLast(parts.stream())
+                            .flatMap(PartRoutes::sha256)
+                            .ifPresent(hash -> json.addProperty("lastSha256", hash));
+                    target.query()
+                            .text("details")
+                            .ifPresent(asked -> json.add("details", Json.array(parts, PartRoutes::json)));
+                    exchange.answer(Reply.json(json));
+                }));
+    }
+
+    void list(Exchange exchange, RequestTarget target, ListOptions options) throws RefusedRequestException {
+        target.query().allowOnly("prefix", "after", "limit");
+        exchange.then(uploads(target).listPageAsync(options), page -> {
+            JsonObject json = new JsonObject();
+            json.add("uploads", Json.array(page.uploads(), PartRoutes::json));
+            page.next().ifPresent(next -> json.addProperty("next", next));
+            exchange.answer(Reply.json(json));
+        });
+    }
+
+    private PartUploads uploads(RequestTarget target) {
+        return cluster.bucket(target.bucket()).partUploads();
+    }
+
+    private PartUpload upload(RequestTarget target) throws RefusedRequestException {
+        String id = target.query()
+                .text(UPLOAD)
+                .filter(text -> text.matches("[0-9a-f]{32}"))
+                .orElseThrow(() -> RefusedRequestException.invalid(
+                        "the parameter upload needs the 32 hexadecimal digits that a POST to this path has returned"));
+        return uploads(target).get(target.key(), id);
+    }
+
+    static int number(String part) throws RefusedRequestException {
+        return RequestText.parse(PART, part, text -> (int) RequestText.number(text, 1, PartUpload.MAX_PARTS));
+    }
+
+    /** The numbers of the parts as pairs of first and last. */
+    private static JsonArray ranges(List<PartInfo> parts) {
+        JsonArray ranges = new JsonArray();
+        int first = 0;
+        for (int at = 0; at < parts.size(); at++) {
+            if (at + 1 == parts.size()
+                    || parts.get(at + 1).number() > parts.get(at).number() + 1) {
+                JsonArray range = new JsonArray();
+                range.add(parts.get(first).number());
+                range.add(parts.get(at).number());
+                ranges.add(range);
+                first = at + 1;
+            }
+        }
+        return ranges;
+    }
+
+    private static Optional<String> sha256(PartInfo part) {
+        return Optional.of(part.tag()).filter(tag -> tag.length() == SHA256_DIGITS);
+    }
+
+    static JsonObject json(PartInfo part) {
+        JsonObject json = new JsonObject();
+        json.addProperty(PART, part.number());
+        json.addProperty("sizeBytes", part.sizeBytes());
+        json.addProperty("tag", part.tag());
+        part.receipt().ifPresent(receipt -> {
+            sha256(part).ifPresent(hash -> json.addProperty("sha256", hash));
+            json.addProperty("fsyncedCopies", receipt.fsyncedCopies());
+            json.add("receipt", Json.receipt(receipt));
+        });
+        return json;
+    }
+
+    private static JsonObject json(PartUploadInfo upload) {
+        JsonObject json = new JsonObject();
+        json.addProperty(UPLOAD, upload.id());
+        json.addProperty("key", upload.key());
+        json.addProperty("state", upload.state().name().toLowerCase(Locale.ROOT));
+        upload.layout().ifPresent(layout -> {
+            json.addProperty("sizeBytes", layout.sizeBytes());
+            json.addProperty("partSizeBytes", layout.partSizeBytes());
+        });
+        json.addProperty("contentType", upload.contentType());
+        JsonObject metadata = new JsonObject();
+        upload.metadata().forEach(metadata::addProperty);
+        json.add("metadata", metadata);
+        json.addProperty("expiresAt", Json.time(upload.expiresAt()));
+        return json;
+    }
+}
