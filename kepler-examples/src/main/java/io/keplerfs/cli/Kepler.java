@@ -1,8 +1,5 @@
 package io.keplerfs.cli;
 
-import io.keplerfs.cli.commands.CpCommand;
-import io.keplerfs.cli.commands.MvCommand;
-import io.keplerfs.cli.commands.UploadsCommand;
 import io.keplerfs.cli.bench.BenchCommand;
 import io.keplerfs.cli.commands.AccessCommand;
 import io.keplerfs.cli.commands.BackupCommand;
@@ -10,6 +7,7 @@ import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.CompletionCommand;
 import io.keplerfs.cli.commands.ConflictsCommand;
 import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.commands.CpCommand;
 import io.keplerfs.cli.commands.DrainCommand;
 import io.keplerfs.cli.commands.EvictCommand;
 import io.keplerfs.cli.commands.ForceViewCommand;
@@ -20,6 +18,7 @@ import io.keplerfs.cli.commands.LinkCommand;
 import io.keplerfs.cli.commands.LockCommand;
 import io.keplerfs.cli.commands.LsCommand;
 import io.keplerfs.cli.commands.MbCommand;
+import io.keplerfs.cli.commands.MvCommand;
 import io.keplerfs.cli.commands.OwnersCommand;
 import io.keplerfs.cli.commands.PutCommand;
 import io.keplerfs.cli.commands.RebuildCommand;
@@ -28,6 +27,7 @@ import io.keplerfs.cli.commands.RmCommand;
 import io.keplerfs.cli.commands.ScrubCommand;
 import io.keplerfs.cli.commands.StatCommand;
 import io.keplerfs.cli.commands.StatusCommand;
+import io.keplerfs.cli.commands.UploadsCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
@@ -96,7 +96,10 @@ public final class Kepler implements Runnable {
                         new PutCommand(environment),
                         new GetCommand(environment),
                         new LsCommand(environment),
-                        new CpCommand(environment), new MvCommand(environment), new RmCommand(environment), new UploadsCommand(environment),
+                        new CpCommand(environment),
+                        new MvCommand(environment),
+                        new RmCommand(environment),
+                        new UploadsCommand(environment),
                         new StatCommand(environment),
                         new ConflictsCommand(environment),
                         new LockCommand(environment),

@@ -1,7 +1,5 @@
 package io.keplerfs.cli;
 
-import io.keplerfs.Piece;
-import io.keplerfs.PartUploads;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
@@ -20,6 +18,8 @@ import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
@@ -348,16 +348,16 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         }
 
         @Override
-public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
-throw new UnsupportedOperationException("joins are tested with real nodes");
-}
+        public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
+            throw new UnsupportedOperationException("joins are tested with real nodes");
+        }
 
-@Override
-public PartUploads partUploads() {
-throw new UnsupportedOperationException("parts are tested with real nodes");
-}
+        @Override
+        public PartUploads partUploads() {
+            throw new UnsupportedOperationException("parts are tested with real nodes");
+        }
 
-@Override
+        @Override
         public Conflicts conflicts() {
             return new FakeConflicts(name);
         }

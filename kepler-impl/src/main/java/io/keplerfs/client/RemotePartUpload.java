@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import okhttp3.HttpUrl;
+import okhttp3.Response;
 
 /** Serves one upload in parts over HTTP. Thread-safe. */
 record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFactory requests, GatewayClient client)
@@ -98,8 +99,10 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
 
     @Override
     public CompletableFuture<Void> abortAsync() {
-        return client.async(
-                () -> client.send(requests.harmless("abort " + this, "DELETE", this::url), response -> null));
+        return client.async(() -> {
+            client.send(requests.harmless("abort " + this, "DELETE", this::url), Response::code);
+            return null;
+        });
     }
 
     private HttpUrl url() {

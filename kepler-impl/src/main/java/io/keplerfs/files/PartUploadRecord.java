@@ -11,6 +11,7 @@ import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -36,6 +37,9 @@ record PartUploadRecord(
         WriteCondition condition,
         Optional<Attempt> attempt) {
     private static final int FORMAT = 1;
+
+    /** The index is the number in the record. */
+    private static final List<State> STATES = List.of(State.OPEN, State.COMPLETING, State.DONE);
 
     /**
      * One attempt to commit the file, and its answer.
@@ -103,7 +107,7 @@ record PartUploadRecord(
     }
 
     byte[] toBytes() {
-        WireWriter out = new WireWriter().u8(FORMAT).u8(state.ordinal()).int64(activeMillis);
+        WireWriter out = new WireWriter().u8(FORMAT).u8(STATES.indexOf(state)).int64(activeMillis);
         out.int64(layout.map(PartLayout::sizeBytes).orElse(-1L))
                 .text(contentType)
                 .pairs(metadata);
@@ -126,7 +130,7 @@ record PartUploadRecord(
             throw new MalformedMessageException("upload record format " + format + ", this version reads " + FORMAT);
         }
         return Optional.of(new PartUploadRecord(
-                in.constant(State.class),
+                STATES.get(in.u8()),
                 in.int64(),
                 Optional.of(in.int64()).filter(size -> size >= 0).map(PartLayout::new),
                 in.text(),

@@ -1,34 +1,39 @@
 package io.keplerfs.cli.commands;
 
-import io.keplerfs.cli.console.ExitCode;
-import io.keplerfs.KeplerException;
-import java.util.List;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
-import io.keplerfs.cli.console.CommandEnvironment;
-import java.io.IOException;
-import io.keplerfs.KeplerCluster;
 import io.keplerfs.GetOptions;
-import io.keplerfs.cli.console.Output;
-import io.keplerfs.PutOptions;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Option;
+import io.keplerfs.cli.console.Output;
+import java.io.IOException;
+import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 /** Copies a file within the cluster: {@code kepler cp}. */
-@Command(name = "cp", description = "Copies a file within the cluster. No byte moves, and the copy takes no room.", footer = {"", "Example:", "  kepler cp reports/q3.pdf archive/2026/"})
+@Command(
+        name = "cp",
+        description = "Copies a file within the cluster. No byte moves, and the copy takes no room.",
+        footer = {"", "Example:", "  kepler cp reports/q3.pdf archive/2026/"})
 public class CpCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "FROM", description = "BUCKET/KEY of the file.")
     private FilePath from = new FilePath("", "");
 
-    @Parameters(index = "1", paramLabel = "TO", description = "BUCKET/KEY. A bucket, or a key that ends with '/', is extended with the name of the file.")
+    @Parameters(
+            index = "1",
+            paramLabel = "TO",
+            description = "BUCKET/KEY. A bucket, or a key that ends with '/', is extended with the name of the file.")
     private FilePath to = new FilePath("", "");
 
     @Option(names = "--if-absent", description = "Do not replace a file.")
     private boolean ifAbsent;
-
-    
 
     public CpCommand(CommandEnvironment environment) {
         super(environment);

@@ -28,11 +28,11 @@ record FilePath(String bucket, String key) {
     }
 
     /** Whether it names a bucket or ends with a slash. */
-boolean isFolder() {
-return key.isEmpty() || key.endsWith("/");
-}
+    boolean isFolder() {
+        return key.isEmpty() || key.endsWith("/");
+    }
 
-/** Returns the text after the last slash of the key. */
+    /** Returns the text after the last slash of the key. */
     String lastName() {
         return key.substring(key.lastIndexOf('/') + 1);
     }

@@ -37,7 +37,7 @@ import picocli.CommandLine.TypeConversionException;
             "  kepler put report.pdf reports/2026/q3.pdf",
             "  kepler put *.jpg photos/holiday/ --create-bucket",
             "  tar c src | kepler put - backup/src.tar",
-"  kepler put --resume disk.img backup/  (after a put that broke off)",
+            "  kepler put --resume disk.img backup/  (after a put that broke off)",
             "  kepler put state.json app/state --if-match ETAG  (only if it has not changed)"
         })
 public final class PutCommand extends ClientCommand {
@@ -90,10 +90,13 @@ public final class PutCommand extends ClientCommand {
             description = "Retry a put with unknown outcome (exit code 6). The message of that put shows the id.")
     private Optional<VersionId> version = Optional.empty();
 
-    @Option(names = "--resume", description = "Go on with an upload of the same file that broke off, if there is one. Files above 64 MiB are sent in parts, which the cluster keeps for 7 days.")
-private boolean resume;
+    @Option(
+            names = "--resume",
+            description =
+                    "Go on with an upload of the same file that broke off, if there is one. Files above 64 MiB are sent in parts, which the cluster keeps for 7 days.")
+    private boolean resume;
 
-public PutCommand(CommandEnvironment environment) {
+    public PutCommand(CommandEnvironment environment) {
         super(environment);
     }
 
@@ -112,8 +115,9 @@ public PutCommand(CommandEnvironment environment) {
             if (!upload.source().equals(STANDARD_INPUT)) {
                 requireFile(Path.of(upload.source()));
             } else if (resume) {
-throw new IllegalArgumentException("--resume needs a file, because standard input cannot be read again");
-}
+                throw new IllegalArgumentException(
+                        "--resume needs a file, because standard input cannot be read again");
+            }
         }
     }
 
@@ -142,9 +146,9 @@ throw new IllegalArgumentException("--resume needs a file, because standard inpu
     private FileInfo put(Bucket bucket, Upload upload, Progress progress) throws IOException {
         PutOptions options = putOptions().withProgress(progress.ofPut());
         if (resume) {
-return bucket.partUploads().resume(upload.key(), Path.of(upload.source()), options);
-}
-return upload.source().equals(STANDARD_INPUT)
+            return bucket.partUploads().resume(upload.key(), Path.of(upload.source()), options);
+        }
+        return upload.source().equals(STANDARD_INPUT)
                 ? bucket.put(upload.key(), environment().in(), options)
                 : bucket.put(upload.key(), Path.of(upload.source()), options);
     }

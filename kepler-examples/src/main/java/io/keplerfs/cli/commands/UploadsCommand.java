@@ -1,23 +1,26 @@
 package io.keplerfs.cli.commands;
 
-import io.keplerfs.cli.console.ExitCode;
-import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.Visible;
-import io.keplerfs.PartUpload;
-import java.io.IOException;
+import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
-import java.time.temporal.ChronoUnit;
-import io.keplerfs.cli.console.Output;
-import com.google.gson.JsonObject;
 import io.keplerfs.PartUploads;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Option;
+import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Visible;
+import java.io.IOException;
+import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 /** Lists or aborts unfinished uploads in parts: {@code kepler uploads}. */
-@Command(name = "uploads", description = "Lists unfinished uploads. Their parts take room until they are resumed, aborted or 7 days old.",
+@Command(
+        name = "uploads",
+        description = "Lists unfinished uploads. Their parts take room until they are resumed, aborted or 7 days old.",
         footer = {"", "Examples:", "  kepler uploads backup", "  kepler uploads backup/disk.img --abort"})
 public final class UploadsCommand extends ClientCommand {
     @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Only uploads whose key begins like this.")
@@ -35,7 +38,8 @@ public final class UploadsCommand extends ClientCommand {
         PartUploads uploads = cluster.bucket(prefix.bucket()).partUploads();
         for (PartUploadInfo info : uploads.list(prefix.key())) {
             PartUpload upload = uploads.get(info.key(), info.id());
-            long storedBytes = upload.parts().stream().mapToLong(PartInfo::sizeBytes).sum();
+            long storedBytes =
+                    upload.parts().stream().mapToLong(PartInfo::sizeBytes).sum();
             if (abort) {
                 upload.abort();
             }
@@ -46,7 +50,9 @@ public final class UploadsCommand extends ClientCommand {
 
     private String asText(PartUploadInfo upload, long storedBytes) {
         return upload.id() + "  " + Visible.name(upload.key()) + "  " + Amounts.bytes(storedBytes)
-                + upload.layout().map(layout -> " of " + Amounts.bytes(layout.sizeBytes())).orElse("")
+                + upload.layout()
+                        .map(layout -> " of " + Amounts.bytes(layout.sizeBytes()))
+                        .orElse("")
                 + (abort ? "  aborted" : "  expires " + upload.expiresAt().truncatedTo(ChronoUnit.SECONDS));
     }
 
