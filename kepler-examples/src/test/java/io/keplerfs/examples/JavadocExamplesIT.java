@@ -10,6 +10,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MetadataBackup;
@@ -94,6 +95,16 @@ class JavadocExamplesIT {
 
         assertThat(notes).hasSize(5);
         assertThat(copy).hasSameBinaryContentAs(photo);
+    }
+
+    @Test
+    void partUpload() throws IOException {
+        Bucket bucket = node.cluster().createBucket("texts");
+        PartUpload upload = bucket.beginParts("greeting.txt", PutOptions.defaults());
+        upload.put(2, "world".getBytes(UTF_8));
+        upload.put(1, "hello ".getBytes(UTF_8));
+        upload.complete(PutOptions.defaults());
+        assertThat(bucket.get("greeting.txt")).asString(UTF_8).isEqualTo("hello world");
     }
 
     @Test

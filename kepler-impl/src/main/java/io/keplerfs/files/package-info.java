@@ -7,9 +7,16 @@
  *
  * <pre>
  * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)
- *   chunks     → FileWriter.putChunks (the stages in order) → RunningUploads.open → Upload → ChunkWriter (package replication)
+ *   chunks     → FileWriter.putChunks (the stages in order) → RunningUploads.open → StreamChunker → Upload → ChunkWriter (package replication)
  *   commit     → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
+ *
+ * copy     EmbeddedBucket → FileJoiner → FileWriter.putChunks → Join → Upload → StoredChunkPins (package replication)
+ *
+ * parts    EmbeddedPartUploads, EmbeddedPartUpload → PartUploadRecords (the state of an upload)
+ *   put        → Parts → FileWriter.putChunks
+ *   complete   → PartCompletion (the steps in order) → Join
+ *   expiry     PartSweep
  *
  * get      EmbeddedBucket → BucketCatalog → CurrentVersionReader → Registers.read → EmbeddedFileSnapshot
  *   stream     → ChunkStream → FileRangeReader → ChunkOffsets (finds the chunk) → ChunkFetcher (package replication)

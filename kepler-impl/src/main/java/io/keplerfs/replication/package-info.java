@@ -6,6 +6,7 @@
  *
  * <pre>
  * put      Upload (package files) → ChunkWriter → ChunkClient.store ⇒ ChunkServer.pin, then put → Store
+ * copy     Upload (package files) → StoredChunkPins → ChunkClient.pinStored ⇒ ChunkServer.pinStored → Store
  * get      FileRangeReader (package files) → ChunkFetcher → ChunkClient.get ⇒ ChunkServer.get → Store
  * delete   ReplacedVersionCleanup (package files) → ChunkHandoff.release → ReplicationQueue
  *            → ChunkClient.unpin ⇒ ChunkServer.unpin → Store (in steps)

@@ -53,7 +53,8 @@ class JoinLifeCycleTest {
 
         cluster.await(join("b", source));
 
-        assertThat(sent).contains(MessageKind.PIN_STORED).doesNotContain(MessageKind.CHUNK_GET, MessageKind.CHUNK_PUT);
+        cluster.assertPinned("b", content(1));
+        assertThat(sent).doesNotContain(MessageKind.CHUNK_GET, MessageKind.CHUNK_PUT);
         cluster.delete(2, "a");
         cluster.pass(HOUR.multipliedBy(3));
         assertThat(cluster.liveBytes()).isEqualTo(3L * content(1).length);

@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Breaks an upload in parts at every step. Runs whole nodes under virtual time, with days of ten minutes. */
@@ -37,8 +36,11 @@ class PartLifeCycleTest {
     private String key = "a";
     private String id = "";
 
-    @BeforeEach
-    void sendTwoParts() {
+    PartLifeCycleTest() {
+        sendTwoParts();
+    }
+
+    private void sendTwoParts() {
         id = cluster.await(cluster.node(1).bucket().beginPartsAsync(key, PLAIN)).id();
         cluster.await(put(2, content(2)));
         cluster.await(put(1, content(1)));
@@ -101,6 +103,7 @@ class PartLifeCycleTest {
         cluster.await(put(3, content(3)));
         cluster.await(put(3, content(4)));
         cluster.await(at(1).completeAsync(chosen, PLAIN));
+        cluster.assertPinned(key, content(2));
 
         assertStoredSoon(WHOLE.length);
         assertThat(cluster.get(2, key)).isEqualTo(WHOLE);
@@ -145,8 +148,17 @@ class PartLifeCycleTest {
 
     @Test
     void aPausedNodeWritesNothingAfterAnAbort() {
+        abortDuringPause(PartUploadRecords.LONGEST_COMMIT.plusSeconds(10));
+    }
+
+    @Test
+    void anAbortWaitsForASlowCommit() {
+        abortDuringPause(Duration.ofSeconds(1));
+    }
+
+    private void abortDuringPause(Duration pause) {
         atEveryStep(completion -> {
-            cluster.node(1).process.pause(Duration.ofSeconds(25));
+            cluster.node(1).process.pause(pause);
             boolean aborted =
                     outcome(at(2).abortAsync().thenApply(done -> true)).isPresent();
 

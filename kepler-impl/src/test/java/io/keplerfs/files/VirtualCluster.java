@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /** Runs nodes under virtual time, for tests that follow chunks through their life. Nodes are counted from 1. */
 final class VirtualCluster {
@@ -177,6 +178,16 @@ final class VirtualCluster {
 
     List<Reference> references(int node, ChunkId chunk) {
         return look(node, tables -> tables.references(chunk));
+    }
+
+    /** Checks a majority of three nodes now, because the audit would restore missing pins later. */
+    void assertPinned(String key, byte[] content) {
+        assertThat(chunks(content))
+                .allSatisfy(chunk -> assertThat(IntStream.rangeClosed(1, 3)
+                                .filter(node -> references(node, chunk).stream()
+                                        .anyMatch(reference ->
+                                                reference.pin().key().equals(key))))
+                        .hasSizeGreaterThan(1));
     }
 
     /** Bytes of chunks on all nodes, LIVE or in the trash. */
