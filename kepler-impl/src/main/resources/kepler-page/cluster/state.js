@@ -1,9 +1,104 @@
+// Builds the state of the cluster from the events of docs/http.md.
+import { sum } from '../ui/format.js';
 import { Store } from '../ui/store.js';
 
-export const cluster = new Store({ members: [], replicationFactor: null });
+/** The traffic of ten minutes. */
+export const POINTS = 120;
+export const POINT_MILLIS = 5000;
 
-export const needsAttention = member => member.state === 'suspect' || member.state === 'dead';
+const MAX_LOG_ENTRIES = 500;
 
-export function applyEvent(name, data) {
-  if (name === 'status') cluster.update(data);
+/** Events come in bursts. The page draws once for each, and so shows no half of a change. */
+const BURST_MILLIS = 40;
+
+/** Without two reports of traffic, what the page knows is too old for a promise. */
+const STALE_MILLIS = 2 * POINT_MILLIS;
+
+/** What the stream has said. `repair` is null until the present stream has told of it. */
+const known = { self: null, health: null, replicationFactor: null, repair: null, log: [], isLive: false };
+let membersById = new Map();
+let publishTimer = null;
+let staleTimer = null;
+
+export const cluster = new Store({ ...known, members: [] });
+
+export const isAway = member => member.role !== 'gone' && (member.state === 'dead' || member.state === 'left');
+export const needsAttention = member => member.role !== 'gone' && (member.state !== 'alive' || member.diskFull);
+
+/** With fewer owners than copies, each owner has one. */
+export const copiesOf = ({ members, replicationFactor }) =>
+  Math.min(replicationFactor, members.filter(member => member.owner).length);
+
+const HANDLERS = {
+  status({ self, health, replicationFactor, members, log = [] }) {
+    Object.assign(known, { self, health, replicationFactor, repair: null, log: log.toReversed() });
+    membersById = new Map(members.map(member => [member.id, withMemory(member)]));
+  },
+  member({ member }) {
+    membersById.set(member.id, withMemory(member));
+  },
+  health(health) {
+    known.health = health;
+  },
+  repair(repair) {
+    known.repair = repair;
+  },
+  log(entry) {
+    known.log = [entry, ...known.log].slice(0, MAX_LOG_ENTRIES);
+  },
+  traffic({ history, members, latest }) {
+    for (const [id, member] of membersById) {
+      const points = history ? (members[id] ?? []).map(toPoint) : [...member.points, nextPoint(member, members[id])];
+      const { bytesUsed = member.bytesUsed, chunks = member.chunks } = points.at(-1) ?? {};
+      Object.assign(member, latest[id], { points: points.slice(-POINTS), bytesUsed, chunks });
+    }
+  },
+};
+
+const toPoint = ([received, sent, slowMillis, bytesUsed, chunks]) =>
+  ({ received, sent, slowMillis, bytesUsed, chunks });
+
+/** A living member that has not answered leaves a gap, because its traffic is unknown. */
+const nextPoint = (member, values) => toPoint(values ?? (member.state === 'alive' ? [] : [0, 0]));
+
+/** A member that has fallen silent keeps what it said last. */
+function withMemory(member) {
+  const { points = [], version, diskBytes, freeBytes } = membersById.get(member.id) ?? {};
+  return { points, version, diskBytes, freeBytes, ...member, toldAt: Date.now() };
 }
+
+/** Takes each event of the stream, and "closed" when a stream has ended. */
+export function applyEvent(name, data) {
+  HANDLERS[name]?.(data);
+  known.isLive = !['closed', 'bye', 'missed', 'refused'].includes(name);
+  clearTimeout(staleTimer);
+  if (known.isLive) staleTimer = setTimeout(applyEvent, STALE_MILLIS, 'closed');
+  publishTimer ??= setTimeout(publish, BURST_MILLIS);
+}
+
+function publish() {
+  publishTimer = null;
+  // Nodes remember an evicted member for a day. People care until its copies are made.
+  const members = [...membersById.values()]
+    .filter(member => member.role !== 'gone' || member.state === 'alive' || member.id === known.repair?.of);
+  const allShares = sum(members, member => member.ringShare) || 1;
+  cluster.update({ ...known, members: members.map(member => describe(member, allShares)) });
+}
+
+function describe(member, allShares) {
+  const [tone, word] = conditionOf(member);
+  const fullness = member.diskBytes ? 1 - member.freeBytes / member.diskBytes : null;
+  return { ...member, tone, word, fullness, share: member.ringShare / allShares };
+}
+
+/** The colour and the one word that matter most. A new owner joins until its chunks have arrived. */
+function conditionOf({ id, role = 'active', state, diskFull }) {
+  if (role === 'gone') return ['dead', 'gone'];
+  if (state !== 'alive') return [state === 'suspect' ? 'suspect' : 'dead', state];
+  if (role !== 'active') return ['joining', role];
+  if (diskFull) return ['suspect', 'full'];
+  return id === known.repair?.of ? ['joining', 'joining'] : ['well', 'alive'];
+}
+
+const TONES = ['dead', 'suspect', 'joining', 'well'];
+export const worstFirst = (one, other) => TONES.indexOf(one.tone) - TONES.indexOf(other.tone);

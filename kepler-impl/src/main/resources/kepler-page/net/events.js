@@ -12,6 +12,7 @@ export function followEvents(onEvent) {
   let following = null;
   const restart = () => {
     following?.abort();
+    onEvent('closed');
     following = new AbortController();
     if (!document.hidden && session.state.auth && !session.state.needsKey) follow(onEvent, following.signal);
   };
@@ -33,6 +34,7 @@ async function follow(onEvent, signal) {
   while (!signal.aborted) {
     const problem = await readStream(deliver, signal).catch(error => error);
     if (signal.aborted) return;
+    deliver('closed');
     const isRefused = problem?.kind && problem.kind !== 'unreachable';
     failures = isRefused ? failures + 1 : 0;
     if (isRefused) await readStatus(deliver, signal);

@@ -69,6 +69,7 @@ final class MonitorJson {
             json.addProperty("remainingSeconds", repair.leftBytes() / rate);
         }
         json.addProperty("lackingChunks", lacking);
+        json.addProperty("lastCopyChunks", repair.sum(NodeReport.Copies::lastCopyChunks));
         json.addProperty("damagedCopies", repair.sum(NodeReport.Copies::damagedChunks));
         json.addProperty("capBytesPerSecond", repair.capBytesPerSecond());
         json.addProperty("paused", repair.isPaused());

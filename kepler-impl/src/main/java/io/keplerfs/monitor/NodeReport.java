@@ -14,8 +14,8 @@ import java.util.Map;
  *
  * <pre>
  * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
- * copies  long checked epoch | long lacking | long damaged | bool rebalancing | long done | long left | long cap
- *         | bool paused | list of (node | long bytes per second)
+ * copies  long checked epoch | long lacking | long last copy | long damaged | bool rebalancing | long done | long left
+ *         | long cap | bool paused | list of (node | long bytes per second)
  * sample  long received | long sent | long slowest | long bytes used | long chunks
  * </pre>
  *
@@ -41,6 +41,7 @@ public record NodeReport(
      *
      * @param checkedEpoch the settled view in which the node has all its copies and owes none, else 0
      * @param lackingChunks chunks with too few copies that it has to send
+     * @param lastCopyChunks those of them that have one copy left
      * @param damagedChunks needed chunks whose copy on this node is damaged
      * @param rebalancing whether it sends chunks because the view has changed
      * @param doneBytes bytes that it has delivered since it last had nothing to copy
@@ -52,6 +53,7 @@ public record NodeReport(
     public record Copies(
             long checkedEpoch,
             long lackingChunks,
+            long lastCopyChunks,
             long damagedChunks,
             boolean rebalancing,
             long doneBytes,
@@ -61,7 +63,11 @@ public record NodeReport(
             Map<NodeId, Long> bytesPerSecondTo) {
 
         private void write(WireWriter out) {
-            out.int64(checkedEpoch).int64(lackingChunks).int64(damagedChunks).bool(rebalancing);
+            out.int64(checkedEpoch)
+                    .int64(lackingChunks)
+                    .int64(lastCopyChunks)
+                    .int64(damagedChunks)
+                    .bool(rebalancing);
             out.int64(doneBytes).int64(leftBytes).int64(capBytesPerSecond).bool(paused);
             out.list(
                     List.copyOf(bytesPerSecondTo.entrySet()),
@@ -70,6 +76,7 @@ public record NodeReport(
 
         private static Copies read(WireReader in) {
             return new Copies(
+                    in.int64(),
                     in.int64(),
                     in.int64(),
                     in.int64(),

@@ -6,6 +6,7 @@ import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.values.Backlog;
+import io.keplerfs.values.Priority;
 import io.keplerfs.view.View;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,7 @@ public final class CopyReporter {
                         (found, owed) -> new NodeReport.Copies(
                                 found.checkedEpoch(),
                                 Backlog.shortChunks(owed),
+                                lastCopyChunks(owed),
                                 found.damagedChunks(),
                                 found.rebalancing(),
                                 doneBytes,
@@ -49,6 +51,13 @@ public final class CopyReporter {
                                 cap,
                                 queue.copiesPaused(),
                                 node.handoff().bytesPerSecond()));
+    }
+
+    private static long lastCopyChunks(List<Backlog> owed) {
+        return owed.stream()
+                .filter(tasks -> tasks.priority() == Priority.ONE_COPY_LEFT)
+                .mapToLong(Backlog::chunks)
+                .sum();
     }
 
     private CompletableFuture<Findings> findings() {

@@ -50,6 +50,6 @@ class MonitorTest {
     }
 
     private static NodeReport.Copies copies(long checkedEpoch, long damaged) {
-        return new NodeReport.Copies(checkedEpoch, 0, damaged, false, 4, 0, 50, true, Map.of(NODE, 6L));
+        return new NodeReport.Copies(checkedEpoch, 0, 0, damaged, false, 4, 0, 50, true, Map.of(NODE, 6L));
     }
 }

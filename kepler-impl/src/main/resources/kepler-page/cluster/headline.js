@@ -1,0 +1,160 @@
+// The sentence that says how the cluster is. The first rule that holds wins.
+import { duration, percent, plural, sum } from '../ui/format.js';
+import { copiesOf, isAway } from './state.js';
+
+const RULES = [
+  outside, oneNode, outOfReach, away, suspect, damaged, healing, moving, fullDisk, catchingUp, checking, fewNodes, calm,
+];
+const GOES_ON = 'Reading and writing go on.';
+const MAX_NAMES = 3;
+
+/** Returns `tone`, `title`, `text`, and sometimes a `command`. */
+export function headlineOf(state) {
+  if (!state.isLive) return say('plain', 'Checking the copies', 'This page waits for news from the cluster.');
+  const facts = {
+    ...state,
+    nodes: state.members.filter(member => member.role !== 'gone'),
+    connected: state.members.find(member => member.id === state.self),
+    cause: state.members.find(member => member.id === state.repair?.of),
+    copies: copiesOf(state),
+  };
+  return RULES.reduce((found, rule) => found || rule(facts), null);
+}
+
+const say = (tone, title, text) => ({ tone, title, text });
+const inWords = count => ['no', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);
+const capital = text => text.replace(/^./, first => first.toUpperCase());
+const verb = (subjects, one, many) => (subjects.length === 1 ? one : many);
+const everyFileHas = copies => `Every file has its ${copies === 1 ? 'one copy' : `${copies} copies`}`;
+
+const names = members =>
+  (members.length > MAX_NAMES ? `${members.length} nodes` : members.map(member => member.label).join(', '));
+
+/** Such a node says that nothing is writable, which tells nothing about the others. */
+function outside({ connected, health }) {
+  const isOutside = !connected.owner && connected.role !== 'draining';
+  return isOutside && say('warn', `${connected.label} is not in the cluster`, `It says: ${health.reason}.`);
+}
+
+function oneNode({ nodes, connected: { label, address }, replicationFactor }) {
+  if (nodes.length > 1) return null;
+  const more = replicationFactor - 1;
+  const advice = ` Start ${inWords(more)} more ${more === 1 ? 'node' : 'nodes'} and everything is kept `
+    + `${inWords(replicationFactor)} times.`;
+  const headline = say('plain', 'One node, one copy', `If this disk breaks, the files are gone.${more ? advice : ''}`);
+  // Only this machine reaches a loopback address, and there the usual ports are taken.
+  const ports = /^(127\.|localhost$|::1$)/.test(address.host) ? 'HTTP_PORT=0 GOSSIP_PORT=0 TRANSFER_PORT=0 ' : '';
+  const settings = `NODE_ID=${label === 'node-b' ? 'node-c' : 'node-b'} SEEDS=${address.host}:${address.gossipPort}`;
+  return { ...headline, command: more ? `${settings} ${ports}java -jar kepler.jar node` : null };
+}
+
+function outOfReach({ nodes, health, repair }) {
+  if (health.writableShare >= 1) return null;
+  const silent = nodes.filter(member => member.state !== 'alive' || repair?.silent.includes(member.id));
+  if (silent.length === 0 || nodes.some(member => member.diskFull)) {
+    return say('bad', 'Some files cannot be written', `${capital(health.reason)}. Nothing is deleted.`);
+  }
+  const who = [`${names(silent)} is`, `one of ${names(silent)} is`][silent.length - 1]
+    ?? `enough of ${names(silent)} are`;
+  const text = `Until ${who} back, they can be neither read nor written. Nothing is deleted.`;
+  return say('bad', 'Some files may be out of reach', text);
+}
+
+function away({ nodes, copies, cause, repair }) {
+  const absent = nodes.filter(isAway);
+  if (absent.length === 0) return null;
+  // Everything is writable, so a majority of the owners of each file answers.
+  const left = Math.max(copies - absent.length, Math.floor(copies / 2) + 1);
+  const isSure = repair && !cause && repair.lastCopyChunks === 0 && repair.damagedCopies === 0;
+  const rest = isSure
+    ? `Nothing is lost: ${inWords(left)} copies of everything are left, and reading and writing go on.`
+    : 'Other copies may be missing too.';
+  const title = `${names(absent)} ${verb(absent, 'does', 'do')} not answer`;
+  return say('bad', title, `${rest} ${outlook(absent, copies)}`);
+}
+
+function outlook(absent, copies) {
+  const [{ label, waitsBecause, evictedInSeconds, toldAt }] = absent;
+  const subject = verb(absent, 'it', label);
+  const reason = {
+    'too-few-nodes': `${capital(inWords(copies))} copies need ${inWords(copies)} nodes`,
+    'too-many-dead': 'With so many nodes away the network may be at fault',
+    'whole-zone': 'A whole zone is away',
+  }[waitsBecause];
+  const otherWay = waitsBecause === 'too-few-nodes' ? 'start another one' : 'evict it';
+  if (reason) return `${reason}, so ${subject} is waited for. Start it again, or ${otherWay}.`;
+  if (evictedInSeconds === undefined) return '';
+  const seconds = evictedInSeconds - (Date.now() - toldAt) / 1000;
+  return `If ${subject} stays away for ${duration(seconds)} more, the other nodes make new copies.`;
+}
+
+function suspect({ nodes }) {
+  const silent = nodes.filter(member => member.state === 'suspect');
+  if (silent.length === 0) return null;
+  const seconds = silent[0].verdictWithinSeconds;
+  const asking = `asking ${verb(silent, 'it', 'them')}${seconds ? `, which takes up to ${seconds} seconds` : ''}`;
+  const title = `${names(silent)} ${verb(silent, 'is', 'are')} silent`;
+  return say('warn', title, `The other nodes are ${asking}. ${GOES_ON}`);
+}
+
+function damaged({ repair }) {
+  const text = 'The nodes replace it from a good copy, if there is one. If this stays, run kepler scrub.';
+  return repair?.damagedCopies > 0
+    && say('warn', `${plural(repair.damagedCopies, 'copy is', 'copies are')} damaged`, text);
+}
+
+/** Says how many copies the chunks have that lack some. */
+export const copiesLeft = (repair, copies) =>
+  (copies === 3 && repair.lastCopyChunks === 0 ? 'two copies' : 'too few copies');
+
+function lacking({ repair, copies }) {
+  const left = copiesLeft(repair, copies).replace('two copies', '$& instead of three');
+  return `${plural(repair.lackingChunks, 'chunk still has', 'chunks still have')} ${left}. ${GOES_ON}`;
+}
+
+function healing(facts) {
+  const { repair, cause } = facts;
+  return repair?.kind === 'repair' && cause?.role === 'gone'
+    && say('move', `${cause.label} is gone; its copies are being made anew`, lacking(facts));
+}
+
+function moving({ repair, nodes, cause, copies }) {
+  if (repair?.kind !== 'move') return null;
+  const mover = nodes.find(member => member.role === 'draining') ?? cause;
+  const title = mover ? `${mover.label} is ${mover.owner ? 'taking' : 'handing'} over its share` : 'Data is moving';
+  const isSure = repair.silent.length === 0 && mover?.state === 'alive';
+  return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing go on while data moves.`);
+}
+
+function fullDisk({ nodes }) {
+  const full = nodes.filter(member => member.diskFull);
+  const title = `The ${verb(full, 'disk', 'disks')} of ${names(full)} ${verb(full, 'is', 'are')} nearly full`;
+  return full.length > 0 && say('warn', title, 'New files may get a copy less. Delete files or add a node.');
+}
+
+function catchingUp(facts) {
+  return facts.repair?.kind === 'repair' && say('move', 'Missing copies are being made', lacking(facts));
+}
+
+function checking({ repair, nodes }) {
+  if (repair?.complete) return null;
+  if (!repair) return say('plain', 'Checking the copies', 'This node has not told of them yet.');
+  const busy = nodes.filter(member => repair.checking.includes(member.id));
+  const answered = `${nodes.length - repair.silent.length} of ${plural(nodes.length, 'node')} have answered.`;
+  const comparing = busy.length > 0 ? ` ${names(busy)} ${verb(busy, 'is', 'are')} still comparing copies.` : '';
+  return say('plain', 'Checking the copies', answered + comparing);
+}
+
+function fewNodes({ copies, replicationFactor }) {
+  const text = `Start more nodes: it takes ${replicationFactor} to keep that many.`;
+  return copies < replicationFactor
+    && say('plain', `Every file has ${copies} of its ${replicationFactor} copies`, text);
+}
+
+function calm({ nodes, copies }) {
+  const zones = new Set(nodes.map(member => member.zone).filter(Boolean)).size;
+  const where = zones > 0 ? ` in ${plural(zones, 'zone')}` : '';
+  const free = sum(nodes, member => member.freeBytes ?? 0) / sum(nodes, member => member.diskBytes ?? 0);
+  const room = Number.isFinite(free) ? `, ${percent(free)} of the disks is free` : '';
+  return say('good', everyFileHas(copies), `${nodes.length} of ${plural(nodes.length, 'node')}${where} answer${room}.`);
+}

@@ -1,0 +1,59 @@
+// Shows how far the copying is, and lets an operator limit or pause it.
+import { call } from '../net/api.js';
+import { bytes, duration, plural, rate } from '../ui/format.js';
+import { html } from '../ui/html.js';
+import { report } from '../ui/notices.js';
+import { Icon, ProgressBar } from '../ui/widgets.js';
+import { copiesLeft } from './headline.js';
+import { copiesOf, isAway } from './state.js';
+
+const LIMITS = [10e6, 50e6, 100e6, 200e6];
+
+/** The repair event while there is work, else null. Copies that only wait for an absent node are no work. */
+export function workOf({ repair, members }) {
+  if (!repair?.leftBytes) return null;
+  const waitsForNode = repair.silent.length > 0 || members.some(isAway);
+  return waitsForNode && !repair.of && !repair.paused && !repair.bytesPerSecond ? null : repair;
+}
+
+export const timeLeft = work => (work.bytesPerSecond ? `about ${duration(work.remainingSeconds)}` : '');
+
+async function command(path, query) {
+  try {
+    const { silent } = await call('POST', `/v1/repair/${path}`, { query });
+    if (silent.length > 0) throw new Error(`This did not reach ${plural(silent.length, 'node')}. Repeat it later.`);
+  } catch (problem) {
+    report(problem);
+  }
+}
+
+export function Work({ state, work }) {
+  const { totalBytes, leftBytes, paused } = work;
+  const cost = work.kind === 'repair'
+    ? `These files have ${copiesLeft(work, copiesOf(state))} until you go on.`
+    : 'Nothing is missing while this waits.';
+  return html`
+    <section class="work" aria-label="Copying">
+      <div class="work-what num">
+        <b>${bytes(totalBytes - leftBytes)} of ${bytes(totalBytes)} copied</b>
+        <span>${paused ? 'Paused' : timeLeft(work) && `${timeLeft(work)} left`}</span>
+      </div>
+      <${ProgressBar} share=${1 - leftBytes / totalBytes} label="Copied" kind=${paused ? 'held' : ''}/>
+      <div class="work-does">
+        <span class="num">${paused ? cost : `${rate(work.bytesPerSecond)} between all nodes`}</span>
+        <${Limit} current=${work.capBytesPerSecond}/>
+        <button class="quiet" title=${cost} onClick=${() => command(paused ? 'queue/resume' : 'queue/pause')}>
+          <${Icon} name=${paused ? 'play' : 'pause'}/>${paused ? 'Go on' : 'Pause'}
+        </button>
+      </div>
+    </section>`;
+}
+
+function Limit({ current }) {
+  const choices = [...new Set([...LIMITS, current])].sort((one, other) => one - other);
+  const change = event => command('throttle', { bytesPerSecond: event.target.value });
+  return html`
+    <label class="limit">Limit per node <select value=${String(current)} onChange=${change}>
+      ${choices.map(limit => html`<option key=${limit} value=${String(limit)}>${rate(limit)}</option>`)}
+    </select></label>`;
+}
