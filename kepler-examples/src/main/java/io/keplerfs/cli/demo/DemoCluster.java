@@ -19,17 +19,20 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the three nodes of the demo. Only node-c has its own process, which the demo kills. */
+/** Runs the nodes of the demo in three zones. Only node-c has its own process, which the demo kills. */
 final class DemoCluster implements AutoCloseable {
     private static final String CHILD_HEAP = "256m";
-    private static final int NODES = 3;
+    private static final int FIRST_NODES = 3;
 
+    private final CommandEnvironment environment;
     private final Path directory;
     private final Output output;
     private final KeplerNode nodeA;
     private final KeplerNode nodeB;
+    private final List<KeplerNode> laterNodes = new ArrayList<>();
     private final Map<String, String> settingsC = new LinkedHashMap<>();
     private final KeplerCluster clientC;
     private @Nullable NodeProcess processC;
@@ -37,19 +40,14 @@ final class DemoCluster implements AutoCloseable {
 
     /** Starts node-a and node-b. {@link #startC} starts node-c, twice in a demo. */
     DemoCluster(CommandEnvironment environment, Path directory, Output output) throws IOException {
+        this.environment = environment;
         this.directory = directory;
         this.output = output;
-        this.nodeA = environment
-                .starter()
-                .start(KeplerOptions.local("node-a", directory.resolve("node-a"))
-                        .build());
+        this.nodeA = startHere("node-a", "hall-1");
         try {
             String seed = "127.0.0.1:" + nodeA.address().gossipPort();
-            this.nodeB = environment
-                    .starter()
-                    .start(KeplerOptions.local("node-b", directory.resolve("node-b"))
-                            .seeds(seed)
-                            .build());
+            this.nodeB = startHere("node-b", "hall-2", seed);
+            settingsC.put("ZONE", "hall-3");
             settingsC.put("NODE_ID", "node-c");
             settingsC.put("DATA_DIR", directory.resolve("node-c").toString());
             settingsC.put("SEEDS", seed);
@@ -61,6 +59,37 @@ final class DemoCluster implements AutoCloseable {
             nodeA.close();
             throw failure;
         }
+    }
+
+    private KeplerNode startHere(String label, String zone, String... seeds) throws IOException {
+        return environment
+                .starter()
+                .start(KeplerOptions.local(label, directory.resolve(label))
+                        .zone(zone)
+                        .seeds(seeds)
+                        .build());
+    }
+
+    /** Starts node-d and node-e, and returns the addresses of all five gateways. */
+    synchronized List<String> grow() throws IOException {
+        requireOpen();
+        String seed = "127.0.0.1:" + nodeA.address().gossipPort();
+        laterNodes.add(startHere("node-d", "hall-1", seed));
+        laterNodes.add(startHere("node-e", "hall-2", seed));
+        return urls();
+    }
+
+    /** Waits until the later nodes own data. Their chunks may still be on the way, which is worth seeing. */
+    void awaitOwners(Duration timeout) throws IOException, InterruptedException {
+        new TimedWait(output, timeout).until("the new nodes to own data", () -> {
+            ClusterStatus status = a().status();
+            long owners = status.members().stream().filter(Member::owner).count();
+            return owners == FIRST_NODES + laterNodes.size() && status.settled() ? "" : owners + " owners so far";
+        });
+    }
+
+    long pidC() {
+        return Objects.requireNonNull(processC).pid();
     }
 
     KeplerCluster a() {
@@ -85,13 +114,18 @@ final class DemoCluster implements AutoCloseable {
         nodeA.httpUri().map(URI::toString).ifPresent(urls::add);
         nodeB.httpUri().map(URI::toString).ifPresent(urls::add);
         urls.add(urlC());
+        laterNodes.forEach(node -> node.httpUri().map(URI::toString).ifPresent(urls::add));
         return urls;
     }
 
-    synchronized long startC() throws IOException {
+    private void requireOpen() throws IOException {
         if (closed) {
             throw new IOException("the demo was stopped");
         }
+    }
+
+    synchronized long startC() throws IOException {
+        requireOpen();
         NodeProcess started = NodeProcess.start(settingsC, CHILD_HEAP, directory.resolve("node-c.log"));
         processC = started;
         return started.pid();
@@ -121,9 +155,9 @@ final class DemoCluster implements AutoCloseable {
             long present = status.members().stream()
                     .filter(member -> member.state() == MemberState.ALIVE && member.owner())
                     .count();
-            return present == NODES && status.settled() && status.queued() == 0
+            return present == FIRST_NODES && status.settled() && status.queued() == 0
                     ? ""
-                    : label(status) + " sees " + present + " of " + NODES + " owners alive"
+                    : label(status) + " sees " + present + " of " + FIRST_NODES + " owners alive"
                             + (status.settled() ? "" : ", ownership moving") + ", " + status.queued() + " queued; ";
         } catch (KeplerException notYet) {
             return notYet.getMessage() + "; ";
@@ -154,6 +188,7 @@ final class DemoCluster implements AutoCloseable {
         if (processC != null) {
             processC.close();
         }
+        laterNodes.forEach(KeplerNode::close);
         nodeB.close();
         nodeA.close();
     }

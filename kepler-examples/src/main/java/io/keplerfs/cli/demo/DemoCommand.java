@@ -14,6 +14,7 @@ import io.keplerfs.cli.demo.Corpus.Extent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,10 +40,12 @@ import picocli.CommandLine.Parameters;
             "  kepler demo                 store the files of the running JDK",
             "  kepler demo --small         store about 60 MB of them",
             "  kepler demo ~/Pictures      store your own files",
-            "  kepler demo --stay          keep the cluster running until Ctrl-C"
+            "  kepler demo --stay          then keep five busy nodes running, to see them in a browser"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int SHOWN_PROBLEMS = 5;
+    private static final Duration GROWTH_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration TRAFFIC_PAUSE = Duration.ofMillis(500);
     /** Three copies on one disk, and some space for metadata. */
     private static final double DISK_FACTOR = 3.3;
 
@@ -55,7 +58,9 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(names = "--small", description = "Store only about 60 MB of the JDK.")
     private boolean small;
 
-    @Option(names = "--stay", description = "Keep the cluster running and print its addresses.")
+    @Option(
+            names = "--stay",
+            description = "Afterwards keep five busy nodes running, and print the address of their page.")
     private boolean stay;
 
     @Option(
@@ -102,11 +107,25 @@ public final class DemoCommand implements Callable<Integer> {
             boolean ok = phases.stream().allMatch(PhaseResult::ok);
             output.result(() -> text(phases, ok), () -> asJson(phases, ok));
             if (stay) {
-                output.note("The cluster is running until Ctrl-C: " + String.join("  ", cluster.urls()));
-                output.note("Try: kepler ls demo --url " + cluster.urlC());
-                new CountDownLatch(1).await();
+                stayOpen(cluster, output);
             }
             return ok ? ExitCode.OK : ExitCode.FAILED;
+        }
+    }
+
+    /** Runs until the process is stopped. */
+    private void stayOpen(DemoCluster cluster, Output output) throws IOException, InterruptedException {
+        output.note("Starting two more nodes, and storing files to look at");
+        List<String> urls = cluster.grow();
+        cluster.awaitOwners(GROWTH_TIMEOUT);
+        try (Observatory observatory = new Observatory(
+                urls.stream().map(environment.connector()::connect).toList())) {
+            observatory.startTraffic(TRAFFIC_PAUSE);
+            output.note("The cluster is running until Ctrl-C: " + String.join("  ", urls));
+            output.note("Try: kepler ls demo --url " + cluster.urlC());
+            output.note("See node-c die: kill -9 " + cluster.pidC());
+            output.note("Open the page: " + urls.get(1) + "/#/cluster");
+            new CountDownLatch(1).await();
         }
     }
 

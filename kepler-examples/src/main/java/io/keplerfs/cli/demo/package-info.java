@@ -1,4 +1,7 @@
-/** The demo, which kills one of three nodes and verifies every file. */
+/**
+ * The demo, which kills one of three nodes and verifies every file. With {@code --stay} it goes on with five nodes, which
+ * the {@link Observatory} keeps busy.
+ */
 @NullMarked
 package io.keplerfs.cli.demo;
 
