@@ -22,6 +22,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -280,7 +281,17 @@ final class Browser implements AutoCloseable {
         return this;
     }
 
-    private static String resource(String name) {
+    /** The figures of the DevTools domain Performance, by name. Times are seconds. */
+    Map<String, Double> metrics() {
+        devTools.call("Performance.enable", Map.of());
+        return devTools.call("Performance.getMetrics", Map.of()).getAsJsonArray("metrics").asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .collect(Collectors.toMap(
+                        metric -> metric.get("name").getAsString(),
+                        metric -> metric.get("value").getAsDouble()));
+    }
+
+    static String resource(String name) {
         try (InputStream in = Browser.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), UTF_8);
         } catch (IOException failure) {

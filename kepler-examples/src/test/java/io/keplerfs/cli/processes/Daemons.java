@@ -42,9 +42,22 @@ final class Daemons implements AutoCloseable {
 
     /** Creates nodes with the labels node-a, node-b and so on. */
     static Daemons start(Path home, int count, Map<String, String> settings) throws IOException {
+        return start(home, count, settings, List.of());
+    }
+
+    /** Starts five nodes. node-a and node-d share a zone, and so do node-b and node-e. */
+    static Daemons fiveInThreeZones(Path home, Map<String, String> settings) throws IOException {
+        return start(home, 5, settings, List.of("hall-1", "hall-2", "hall-3", "hall-1", "hall-2"));
+    }
+
+    private static Daemons start(Path home, int count, Map<String, String> settings, List<String> zones)
+            throws IOException {
         Daemons daemons = new Daemons(home, settings);
         for (int i = 0; i < count; i++) {
             daemons.all.add(daemons.make("node-" + (char) ('a' + i)));
+        }
+        for (int i = 0; i < zones.size(); i++) {
+            daemons.all.get(i).with("ZONE", zones.get(i));
         }
         String seeds = daemons.seeds();
         daemons.all.forEach(daemon -> daemon.with("SEEDS", seeds));

@@ -1,0 +1,127 @@
+package io.keplerfs.cli.processes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cli.content.SeededStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Watches real nodes in the Cluster view while they die, return, join and leave. */
+@Tag("long")
+class ClusterPageIT {
+    static final String CALM = "Every file has its 3 copies";
+
+    @TempDir
+    Path home;
+
+    @Test
+    void thePageFollowsFiveNodesThroughTheirTroubles() throws Exception {
+        Map<String, String> settings = Map.of("CHUNK_SIZE_MB", "1", "REBALANCE_BANDWIDTH_MBPS", "1");
+        try (Daemons nodes = Daemons.fiveInThreeZones(home, settings);
+                KeplerCluster cluster = nodes.b().connect();
+                Browser browser = new Browser(nodes.all())) {
+            cluster.createBucket("box").put("large", new SeededStream(1, 60 << 20));
+            browser.open(nodes.b().url() + "/#/cluster")
+                    .awaitText("h1", CALM)
+                    .awaitText(".headline", "5 of 5 nodes in 3 zones answer");
+            Daemon victim = nodes.all().get(3);
+            dieAndReturn(browser, victim);
+            evict(browser, nodes, victim);
+            join(browser, nodes);
+
+            for (Daemon node : List.of(nodes.a(), nodes.c(), nodes.all().get(3))) {
+                node.kill();
+            }
+            browser.awaitText("h1", "Some files may be out of reach").awaitText(".headline", "node-a, node-c, node-e");
+            check(browser, "out-of-reach");
+        }
+    }
+
+    private static void dieAndReturn(Browser browser, Daemon victim) throws Exception {
+        // A suspicion can be over before a busy test looks.
+        browser.evaluate("""
+                window.headlines = new Set();
+                new MutationObserver(() => headlines.add(probe.text('.headline')))
+                  .observe(document.querySelector('.headline'), { subtree: true, characterData: true })""");
+        long killedNanos = System.nanoTime();
+        victim.kill();
+        browser.awaitText("h1", "node-d does not answer");
+        System.out.println("page.dead_after_millis: " + (System.nanoTime() - killedNanos) / 1_000_000);
+        assertThat(browser.evaluate("[...headlines].join()").getAsString())
+                .contains("node-d is silent", "up to 24 seconds");
+        browser.awaitText(".headline", "min more, the other nodes make new copies")
+                .awaitText(".trouble", "1");
+        check(browser.awaitText(".events", "node-d is dead"), "dead");
+        victim.start();
+        browser.awaitText(".events", "node-d is back").awaitText("h1", CALM).awaitGone(".trouble");
+    }
+
+    private static void evict(Browser browser, Daemons nodes, Daemon victim) throws Exception {
+        victim.kill();
+        nodes.forget(victim);
+        browser.click("node-d")
+                .click("Evict now…")
+                .awaitText("dialog", "make its copies anew")
+                .click("Evict");
+        browser.signIn(operatorKey(nodes.b())).awaitText("h1", "node-d is gone; its copies are being made anew");
+        browser.awaitElement(".flows path[d^=M]").screenshot("real-repair");
+        browser.click("Pause").awaitText(".work", "These files have two copies until you go on");
+        check(browser, "paused");
+        browser.click("Go on").awaitText(".work", "between all nodes");
+        finishWork(browser, nodes);
+    }
+
+    private static void join(Browser browser, Daemons nodes) throws Exception {
+        try (KeplerCluster cluster = nodes.b().connect()) {
+            ClusterAdmin.of(cluster).repair().throttleAsync(500_000, List.of()).join();
+        }
+        nodes.join("node-f");
+        browser.awaitText("h1", "node-f is taking over its share").awaitElement(".flows path[d^=M]");
+        String left = "parseFloat(probe.text('.heart .big'))";
+        browser.awaitTrue(left + " < %s", browser.evaluate(left)).screenshot("real-join");
+        finishWork(browser, nodes);
+    }
+
+    /** Raises the limit, and compares the promise of the page with the disks as soon as it is given. */
+    private static void finishWork(Browser browser, Daemons nodes) throws IOException {
+        browser.evaluate("document.querySelector('.limit select').focus()");
+        browser.press("End").awaitText("h1", CALM);
+        assertThat(ChunkFiles.of(nodes.all()).withFewerThan(3))
+                .as("chunks with fewer than three copies")
+                .isZero();
+    }
+
+    @Test
+    void oneNodeBecomesThreeAndNoneCanBeSpared() throws Exception {
+        try (Daemons nodes = Daemons.start(home, 1);
+                Browser browser = new Browser(nodes.all())) {
+            browser.open(nodes.a().url() + "/#/cluster").awaitText("h1", "One node, one copy");
+            check(browser.awaitText("pre", "SEEDS=127.0.0.1:" + nodes.a().port("GOSSIP_PORT")), "one-node");
+            nodes.join("node-b");
+            nodes.join("node-c");
+            browser.awaitText("h1", CALM).click("node-c").click("Drain…").click("Drain");
+            browser.signIn(operatorKey(nodes.a())).awaitText(".banner", "drained");
+
+            nodes.c().terminate();
+            check(browser.awaitText(".headline", "Three copies need three nodes, so it is waited for"), "three-nodes");
+            nodes.a().kill();
+            browser.awaitText(".headline", "This page waits for news");
+        }
+    }
+
+    private static String operatorKey(Daemon node) throws IOException {
+        return Files.readString(node.dataDirectory().resolve("admin.key")).trim();
+    }
+
+    private static void check(Browser browser, String state) {
+        browser.assertAccessible(state).screenshot("real-" + state);
+    }
+}

@@ -1,0 +1,103 @@
+package io.keplerfs.cli.processes;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Shows the Cluster view a made-up stream: hundreds of nodes, and states that real nodes do not hold for long. */
+@Tag("long")
+class LargeClusterPageIT {
+    /** What happens to a calm cluster, and what the page says then. */
+    private static final List<List<String>> SENTENCES = List.of(
+            List.of("madeUp.repair({silent: ['n4']})", "Checking the copies 29 of 30 nodes have answered."),
+            List.of("madeUp.repair({checking: ['n4']})", "node-004 is still comparing"),
+            List.of("madeUp.repair({damagedCopies: 2})", "2 copies are damaged"),
+            List.of("madeUp.member(4, {diskFull: true})", "The disk of node-004 is nearly full"),
+            List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is silent"),
+            List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'whole-zone'})", "A whole zone is away"),
+            List.of("madeUp.work('repair'); madeUp.repair({lastCopyChunks: 1})", "still have too few copies"),
+            List.of("madeUp.member(4, {role: 'draining', owner: false}); madeUp.work('move')", "is handing over"),
+            List.of("madeUp.member(2, {role: 'gone', owner: false})", "node-002 is not in the cluster"),
+            List.of("madeUp.send('health', {writableShare: 0.9, reason: 'no room'})", "cannot be written"),
+            List.of("""
+                    madeUp.member(3, {state: 'dead'});
+                    madeUp.member(4, {state: 'dead'});
+                    madeUp.send('health', {writableShare: 0.9})""", "Until one of node-003, node-004 is back"));
+
+    @TempDir
+    Path home;
+
+    @Test
+    void everyStateIsToldAndHundredsOfNodesStayUsable() throws Exception {
+        try (Daemons nodes = Daemons.start(home, 1);
+                Browser browser = new Browser(nodes.all())) {
+            browser.devTools.call(
+                    "Page.addScriptToEvaluateOnNewDocument", Map.of("source", Browser.resource("/made-up-cluster.js")));
+            browser.open(nodes.a().url() + "/#/cluster").awaitTrue("madeUp.isOpen()");
+            sentences(browser);
+
+            browser.evaluate("madeUp.start(30); madeUp.work('move', 'n6')");
+            browser.awaitText("h1", "node-006 is taking over").click("node-006").audit("cluster-30-join");
+            browser.click("Drain…")
+                    .assertAccessible("question")
+                    .press("Escape")
+                    .awaitGone("dialog")
+                    .click("Close");
+
+            browser.evaluate("""
+                    madeUp.start(300);
+                    madeUp.member(187, {role: 'gone', state: 'dead', owner: false, ringShare: 0});
+                    madeUp.work('repair', 'n187')""");
+            browser.awaitText("h1", "node-187 is gone").theme("dark").assertAccessible("300 nodes");
+            browser.screenshot("cluster-300-repair-dark");
+            printShareOfCore(browser);
+            keyboard(browser);
+            limits(browser);
+        }
+    }
+
+    private static void sentences(Browser browser) {
+        for (List<String> sentence : SENTENCES) {
+            browser.evaluate("madeUp.start(30)");
+            browser.awaitText("h1", ClusterPageIT.CALM).evaluate(sentence.get(0));
+            browser.awaitText(".headline", sentence.get(1)).theme("dark").assertAccessible(sentence.get(1));
+            browser.theme("light").assertAccessible(sentence.get(1));
+        }
+    }
+
+    private static void keyboard(Browser browser) {
+        browser.click("node-001").press("Escape").awaitGone(".node-more");
+        for (int row = 0; row < 45; row++) {
+            browser.press("ArrowDown").evaluate("probe.drawn()");
+        }
+        browser.press("Enter").awaitText("tr.open", "node-046").press("Tab", "ArrowLeft");
+        browser.awaitElement(":focus[aria-valuenow='-1'][aria-valuetext*=Received]");
+        browser.press("Escape").awaitText(":focus", "node-046").press("/", "2", "9", "9");
+        browser.awaitTrue("probe.text('tbody th') === 'node-299'");
+    }
+
+    private static void limits(Browser browser) {
+        browser.evaluate("""
+                for (let number = 3; number < 300; number += 9) madeUp.member(number, {state: 'suspect'});
+                for (let entry = 0; entry < 600; entry++) madeUp.send('log', {at: 0, tone: 'plain', text: entry})""");
+        browser.awaitText(".events", "599").awaitTrue("probe.all('.events li').length === 500");
+        browser.awaitTrue("probe.all('.node-name').length === 8");
+    }
+
+    private static void printShareOfCore(Browser browser) {
+        browser.devTools.call("HeapProfiler.collectGarbage", Map.of());
+        Map<String, Double> before = browser.metrics();
+        browser.evaluate("new Promise(measured => setTimeout(measured, 10000))");
+        Map<String, Double> after = browser.metrics();
+        ToDoubleFunction<String> spent = name -> after.getOrDefault(name, 0.0) - before.getOrDefault(name, 0.0);
+        for (String time : List.of("ThreadTime", "ProcessTime")) {
+            System.out.printf(
+                    "page.300_nodes.percent_of_core.%s: %.1f%n",
+                    time, 100 * spent.applyAsDouble(time) / spent.applyAsDouble("Timestamp"));
+        }
+    }
+}
