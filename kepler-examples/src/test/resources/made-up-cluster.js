@@ -24,7 +24,7 @@ window.madeUp = (() => {
     id: `n${index + 1}`, label: `node-${String(index + 1).padStart(3, '0')}`,
     zone: `rack-${1 + Math.floor(index / count * Math.min(12, count / 6))}`, weight: 1,
     address: { host: '10.4.1.10', httpPort: 3000, gossipPort: 4000 }, state: 'alive', role: 'active', owner: true,
-    ringShare: 3 / count, chunks: 1.2e6, bytesUsed: 3.7e12, version: '1.4.0', diskBytes: 8e12, freeBytes: about(4e12),
+    ringShare: 1 / count, chunks: 1.2e6, bytesUsed: 3.7e12, version: '1.4.0', diskBytes: 8e12, freeBytes: about(4e12),
   });
 
   function sendTraffic(history) {

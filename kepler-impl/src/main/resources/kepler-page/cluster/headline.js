@@ -3,14 +3,14 @@ import { duration, percent, plural, sum } from '../ui/format.js';
 import { copiesOf, isAway } from './state.js';
 
 const RULES = [
-  outside, oneNode, outOfReach, away, suspect, damaged, healing, moving, fullDisk, catchingUp, checking, fewNodes, calm,
+  noNews, outside, oneNode, outOfReach, away, suspect, damaged,
+  healing, moving, fullDisk, catchingUp, checking, fewNodes, calm,
 ];
 const GOES_ON = 'Reading and writing go on.';
 const MAX_NAMES = 3;
 
 /** Returns `tone`, `title`, `text`, and sometimes a `command`. */
 export function headlineOf(state) {
-  if (!state.isLive) return say('plain', 'Checking the copies', 'This page waits for news from the cluster.');
   const facts = {
     ...state,
     nodes: state.members.filter(member => member.role !== 'gone'),
@@ -29,6 +29,10 @@ const everyFileHas = copies => `Every file has its ${copies === 1 ? 'one copy' :
 
 const names = members =>
   (members.length > MAX_NAMES ? `${members.length} nodes` : members.map(member => member.label).join(', '));
+
+function noNews({ isLive, connected }) {
+  return !(isLive && connected) && say('plain', 'Checking the copies', 'This page waits for news from the cluster.');
+}
 
 /** Such a node says that nothing is writable, which tells nothing about the others. */
 function outside({ connected, health }) {

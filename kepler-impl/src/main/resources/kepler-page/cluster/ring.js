@@ -1,5 +1,5 @@
 // The ring. The length of an arc is a node's share of the data, and its filled part is how full the disk is.
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { byName, bytes, percent, plural, sum } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Icon } from '../ui/widgets.js';
@@ -9,6 +9,7 @@ import { copiesOf, worstFirst } from './state.js';
 import { timeLeft } from './work.js';
 
 const GLIDE_MILLIS = 900;
+const DOT_STEP_MILLIS = 100;
 const ALL_NAMED_UP_TO = 12;
 const MAX_NAMES = 8;
 const REDUCED_MOTION = matchMedia('(prefers-reduced-motion: reduce)');
@@ -120,16 +121,16 @@ function Name({ member, angle, outer }) {
 }
 
 /** Chunks are spread evenly, so the owners that answer tell the size of the whole. */
-function storedBytes(members) {
-  const owners = members.filter(member => member.owner && member.bytesUsed >= 0);
-  return sum(owners, member => member.bytesUsed) / (sum(owners, member => member.ringShare) || 1);
+function storedBytes(state) {
+  const owners = state.members.filter(member => member.owner && member.bytesUsed >= 0);
+  return sum(owners, member => member.bytesUsed) / (sum(owners, member => member.share) * copiesOf(state) || 1);
 }
 
 function Heart({ state, work, isSmall }) {
   const kept = state.isLive && state.repair?.complete ? `in ${plural(copiesOf(state), 'copy', 'copies')}` : 'stored';
   return html`
     <g class="heart ${isSmall ? 'small' : ''}">
-      <text class="big" y=${isSmall ? 0 : -4}>${bytes(work ? work.leftBytes : storedBytes(state.members))}</text>
+      <text class="big" y=${isSmall ? 0 : -4}>${bytes(work ? work.leftBytes : storedBytes(state))}</text>
       <text y="18">${work ? 'left to copy' : kept}</text>
       ${work && !isSmall && html`<text y="36">${work.paused ? 'paused' : timeLeft(work)}</text>`}
     </g>`;
@@ -139,8 +140,23 @@ function Heart({ state, work, isSmall }) {
 function Streams({ work, frame, spans, radii }) {
   const streams = work.streams.filter(([from, to]) => from !== to && spans.has(from) && spans.has(to)).sort();
   const path = streams.map(([from, to]) => orbit(spans.get(from).middle, spans.get(to).middle, radii)).join('');
+  const dots = useRunningDots(!work.paused && !REDUCED_MOTION.matches);
   return html`
-    <svg ...${frame} class="layer flows ${work.paused ? 'held' : ''}" aria-hidden="true"><path d=${path}/></svg>`;
+    <svg ...${frame} class="layer flows ${work.paused ? 'held' : ''}" aria-hidden="true">
+      <path ref=${dots} d=${path}/>
+    </svg>`;
+}
+
+/** Moves the dots pixel by pixel. An animation in CSS would keep the browser busy in every frame, for hours. */
+function useRunningDots(isRunning) {
+  const path = useRef();
+  useEffect(() => {
+    const { style } = path.current;
+    let offset = 0;
+    const timer = isRunning && setInterval(() => (style.strokeDashoffset = --offset), DOT_STEP_MILLIS);
+    return () => clearInterval(timer);
+  }, [isRunning]);
+  return path;
 }
 
 function captionOf(member) {

@@ -1,5 +1,4 @@
 // Builds the state of the cluster from the events of docs/http.md.
-import { sum } from '../ui/format.js';
 import { Store } from '../ui/store.js';
 
 /** The traffic of ten minutes. */
@@ -17,6 +16,7 @@ const STALE_MILLIS = 2 * POINT_MILLIS;
 /** What the stream has said. `repair` is null until the present stream has told of it. */
 const known = { self: null, health: null, replicationFactor: null, repair: null, log: [], isLive: false };
 let membersById = new Map();
+let haveMembersChanged = false;
 let publishTimer = null;
 let staleTimer = null;
 
@@ -69,6 +69,7 @@ function withMemory(member) {
 
 /** Takes each event of the stream, and "closed" when a stream has ended. */
 export function applyEvent(name, data) {
+  haveMembersChanged ||= name !== 'repair' || data.of !== known.repair?.of;
   HANDLERS[name]?.(data);
   known.isLive = !['closed', 'bye', 'missed', 'refused'].includes(name);
   clearTimeout(staleTimer);
@@ -76,19 +77,21 @@ export function applyEvent(name, data) {
   publishTimer ??= setTimeout(publish, BURST_MILLIS);
 }
 
+/** The list of members stays the same object while only the work goes on, so that the view can skip it. */
 function publish() {
+  const members = haveMembersChanged ? [...membersById.values()].filter(matters).map(describe) : cluster.state.members;
+  haveMembersChanged = false;
   publishTimer = null;
-  // Nodes remember an evicted member for a day. People care until its copies are made.
-  const members = [...membersById.values()]
-    .filter(member => member.role !== 'gone' || member.state === 'alive' || member.id === known.repair?.of);
-  const allShares = sum(members, member => member.ringShare) || 1;
-  cluster.update({ ...known, members: members.map(member => describe(member, allShares)) });
+  cluster.update({ ...known, members });
 }
 
-function describe(member, allShares) {
+/** Nodes remember an evicted member for a day. People care until its copies are made. */
+const matters = ({ id, role, state }) => role !== 'gone' || state === 'alive' || id === known.repair?.of;
+
+function describe(member) {
   const [tone, word] = conditionOf(member);
   const fullness = member.diskBytes ? 1 - member.freeBytes / member.diskBytes : null;
-  return { ...member, tone, word, fullness, share: member.ringShare / allShares };
+  return { ...member, tone, word, fullness, share: member.ringShare };
 }
 
 /** The colour and the one word that matter most. A new owner joins until its chunks have arrived. */

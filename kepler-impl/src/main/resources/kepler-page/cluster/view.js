@@ -15,13 +15,16 @@ export function ClusterView() {
   const [chosen, choose] = useState(null);
   const work = workOf(state);
   const shared = { state, work, chosen, toggle: id => choose(before => (before === id ? null : id)) };
-  const isKnown = state.members.length > 0;
+  const isKnown = state.members.some(member => member.id === state.self);
+  const height = work || chosen ? 150 : 230;
+  const figures = useMemo(() => html`<${Nodes} ...${shared}/><${Traffic} ...${state} height=${height}/>`,
+    [state.members, chosen, height]);
   return html`
     <main class="cluster" id="main" tabindex="-1">
       <div class="say">
         <${Headline} ...${headlineOf(state)}/>
         ${work && html`<${Work} ...${shared}/>`}
-        ${isKnown && html`<${Nodes} ...${shared}/><${Traffic} ...${state} height=${work || chosen ? 150 : 230}/>`}
+        ${isKnown && figures}
       </div>
       ${isKnown && html`<div class="show"><${Ring} ...${shared}/><${Events} log=${state.log}/></div>`}
     </main>`;
@@ -38,7 +41,7 @@ const Headline = ({ tone, title, text, command }) => html`
 function Traffic({ members, log, height }) {
   // All members get their new points together.
   const points = useMemo(() => totalTraffic(members), [members[0].points]);
-  const flags = log.filter(entry => entry.tone !== 'plain');
+  const flags = log.filter(entry => entry.tone !== 'plain').reverse(); // the newest one lies on top
   return html`<${Chart} title="All traffic" lines=${TRAFFIC_LINES} ...${{ points, flags, height }}/>`;
 }
 

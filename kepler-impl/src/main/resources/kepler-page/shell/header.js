@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { cluster, needsAttention } from '../cluster/state.js';
+import { cluster, isAway, needsAttention } from '../cluster/state.js';
 import { connection } from '../net/connection.js';
 import { session } from '../net/session.js';
 import { html } from '../ui/html.js';
@@ -27,7 +27,7 @@ function ThemeButton() {
 
 function AttentionCount() {
   const troubled = useStore(cluster).members.filter(needsAttention);
-  const tone = troubled.some(member => member.state === 'dead') ? '' : 'warn';
+  const tone = troubled.some(isAway) ? '' : 'warn';
   const label = troubled.length === 1 ? '1 node needs attention' : `${troubled.length} nodes need attention`;
   return troubled.length > 0
     && html`<span class="trouble ${tone}" role="img" aria-label=${label}>${troubled.length}</span>`;

@@ -10,11 +10,8 @@
  *            → Dispatcher → BodyReceiver (CollectedBody, DiscardedBody, or BodyPipe to a worker)
  * operation: Dispatcher → FileUpload, FileDownload, KeysRoute, RepairRoutes, ... → KeplerCluster
  * response:  Exchange.answer → Reply → HttpConnection → HTTP encoder (large files: BodyWriter on a worker)
- * <<<<<<< HEAD
  * page:      Dispatcher → PageRoutes → PageAssets (the resources in kepler-page, see docs/page.md)
- * =======
  * events:    EventFeed → ClusterMonitor → ClusterEvents (what has changed, as MonitorJson) → EventStream of each listener
- * >>>>>>> 5a29dacf (http: stream the events of the cluster, and tell the copies of a file)
  * end:       HttpConnection → AuditLog, GatewayMetrics
  * error:     Exchange.fail → ExceptionMapper → Problem → Reply
  * </pre>

@@ -150,7 +150,7 @@ public final class CopiesRpc {
     }
 
     private void answer(Transport.Responder responder, Function<Store.Snapshot, WireWriter> query) {
-        store.read(query::apply).whenComplete((answer, failure) -> {
+        store.read(query).whenComplete((answer, failure) -> {
             if (failure != null) {
                 responder.fail("cannot read which copies this node has: " + failure.getMessage());
             } else {

@@ -16,14 +16,24 @@ final class CopyRates {
     @GuardedBy("this")
     private final TreeMap<Long, Map<NodeId, Long>> seconds = new TreeMap<>();
 
+    /** The second before the first copy of this run. A young run has not filled the window yet. */
+    @GuardedBy("this")
+    private long idleUntilSecond;
+
     synchronized void sent(NodeId receiver, long bytes, long nowNanos) {
-        seconds.computeIfAbsent(advanceTo(nowNanos), first -> new HashMap<>()).merge(receiver, bytes, Long::sum);
+        long now = advanceTo(nowNanos);
+        if (seconds.isEmpty()) {
+            idleUntilSecond = now - 1;
+        }
+        seconds.computeIfAbsent(now, first -> new HashMap<>()).merge(receiver, bytes, Long::sum);
     }
 
     synchronized Map<NodeId, Long> bytesPerSecond(long nowNanos) {
+        long now = advanceTo(nowNanos);
+        long measuredSeconds = Math.min(WINDOW_SECONDS, now - idleUntilSecond);
         Map<NodeId, Long> sums = new HashMap<>();
-        for (Map<NodeId, Long> second : seconds.headMap(advanceTo(nowNanos)).values()) {
-            second.forEach((receiver, bytes) -> sums.merge(receiver, bytes / WINDOW_SECONDS, Long::sum));
+        for (Map<NodeId, Long> second : seconds.headMap(now).values()) {
+            second.forEach((receiver, bytes) -> sums.merge(receiver, bytes / measuredSeconds, Long::sum));
         }
         return sums;
     }

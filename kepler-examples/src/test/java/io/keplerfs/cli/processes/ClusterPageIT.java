@@ -2,14 +2,20 @@ package io.keplerfs.cli.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.content.SeededStream;
+import io.keplerfs.values.RepairJob;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +30,7 @@ class ClusterPageIT {
 
     @Test
     void thePageFollowsFiveNodesThroughTheirTroubles() throws Exception {
-        Map<String, String> settings = Map.of("CHUNK_SIZE_MB", "1", "REBALANCE_BANDWIDTH_MBPS", "1");
+        Map<String, String> settings = Map.of("CHUNK_SIZE_MB", "1");
         try (Daemons nodes = Daemons.fiveInThreeZones(home, settings);
                 KeplerCluster cluster = nodes.b().connect();
                 Browser browser = new Browser(nodes.all())) {
@@ -32,6 +38,7 @@ class ClusterPageIT {
             browser.open(nodes.b().url() + "/#/cluster")
                     .awaitText("h1", CALM)
                     .awaitText(".headline", "5 of 5 nodes in 3 zones answer");
+            browser.awaitText(".heart", "62.9 MB");
             Daemon victim = nodes.all().get(3);
             dieAndReturn(browser, victim);
             evict(browser, nodes, victim);
@@ -41,6 +48,7 @@ class ClusterPageIT {
                 node.kill();
             }
             browser.awaitText("h1", "Some files may be out of reach").awaitText(".headline", "node-a, node-c, node-e");
+            browser.awaitText(".trouble", "3");
             check(browser, "out-of-reach");
         }
     }
@@ -67,6 +75,7 @@ class ClusterPageIT {
     private static void evict(Browser browser, Daemons nodes, Daemon victim) throws Exception {
         victim.kill();
         nodes.forget(victim);
+        slowDownCopies(nodes);
         browser.click("node-d")
                 .click("Evict now…")
                 .awaitText("dialog", "make its copies anew")
@@ -80,9 +89,7 @@ class ClusterPageIT {
     }
 
     private static void join(Browser browser, Daemons nodes) throws Exception {
-        try (KeplerCluster cluster = nodes.b().connect()) {
-            ClusterAdmin.of(cluster).repair().throttleAsync(500_000, List.of()).join();
-        }
+        slowDownCopies(nodes);
         nodes.join("node-f");
         browser.awaitText("h1", "node-f is taking over its share").awaitElement(".flows path[d^=M]");
         String left = "parseFloat(probe.text('.heart .big'))";
@@ -90,10 +97,19 @@ class ClusterPageIT {
         finishWork(browser, nodes);
     }
 
+    private static void slowDownCopies(Daemons nodes) {
+        try (KeplerCluster cluster = nodes.b().connect()) {
+            ClusterAdmin.of(cluster).repair().throttleAsync(250_000, List.of()).join();
+        }
+    }
+
     /** Raises the limit, and compares the promise of the page with the disks as soon as it is given. */
     private static void finishWork(Browser browser, Daemons nodes) throws IOException {
         browser.evaluate("document.querySelector('.limit select').focus()");
-        browser.press("End").awaitText("h1", CALM);
+        browser.press("End").awaitGone(".work");
+        // This question saves the test the 40 s for which spare senders wait.
+        browser.evaluate("fetch('/v1/cluster/view').then(answer => answer.text())");
+        browser.awaitText("h1", CALM);
         assertThat(ChunkFiles.of(nodes.all()).withFewerThan(3))
                 .as("chunks with fewer than three copies")
                 .isZero();
@@ -110,10 +126,33 @@ class ClusterPageIT {
             browser.awaitText("h1", CALM).click("node-c").click("Drain…").click("Drain");
             browser.signIn(operatorKey(nodes.a())).awaitText(".banner", "drained");
 
+            damageAllCopies(browser, nodes);
+
             nodes.c().terminate();
             check(browser.awaitText(".headline", "Three copies need three nodes, so it is waited for"), "three-nodes");
             nodes.a().kill();
             browser.awaitText(".headline", "This page waits for news");
+        }
+    }
+
+    /** No node can queue a copy of such a chunk. So all queues are empty, although a file is lost. */
+    private static void damageAllCopies(Browser browser, Daemons nodes) throws IOException {
+        try (KeplerCluster cluster = nodes.a().connect()) {
+            Bucket box = cluster.createBucket("box");
+            box.put("doomed", new byte[100_000], PutOptions.defaults().withDurability(Durability.ALL));
+            for (Daemon node : nodes.all()) {
+                try (Stream<Path> files = Files.walk(node.dataDirectory().resolve("chunks"))) {
+                    Files.writeString(
+                            files.filter(Files::isRegularFile).findAny().orElseThrow(),
+                            "rot",
+                            StandardOpenOption.WRITE);
+                }
+            }
+            ClusterAdmin.of(cluster)
+                    .repair()
+                    .startAsync(RepairJob.SCRUB, List.of())
+                    .join();
+            browser.awaitText("h1", "3 copies are damaged");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.cli.processes;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -106,6 +107,21 @@ class NginxIT {
         assertThat(home.resolve("stolen.db")).doesNotExist();
         assertThat(status("GET /v1/files/box")).isEqualTo(withSecret ? 401 : 200);
         assertThat(status("GET /health/live")).isEqualTo(200);
+    }
+
+    /** The events of a quiet node would take a minute to fill the buffer of nginx. */
+    @Test
+    void eventsPassAProxyThatBuffersOtherAnswers() throws Exception {
+        int node = startNode(List.of());
+        startNginx(
+                "server { listen 127.0.0.1:" + port + "; location / { proxy_pass http://127.0.0.1:" + node + "; } }");
+        var events = URI.create("http://127.0.0.1:" + port + "/v1/cluster/events")
+                .toURL()
+                .openConnection();
+        events.setReadTimeout(30_000);
+        try (InputStream in = events.getInputStream()) {
+            assertThat(in.readNBytes(13)).asString(UTF_8).isEqualTo("event: status");
+        }
     }
 
     private int status(String call) throws Exception {
