@@ -1,3 +1,30 @@
+// The Files view: the buckets, and the open folder of one of them.
+import { useEffect } from 'preact/hooks';
+import { folderHref, route } from '../shell/route.js';
 import { html } from '../ui/html.js';
+import { report } from '../ui/notices.js';
+import { useStore } from '../ui/store.js';
+import { BucketList, buckets, FirstBucket, isBucketName, loadBuckets } from './buckets.js';
+import { OpenDialog } from './dialogs.js';
+import { Folder } from './folder.js';
 
-export const FilesView = () => html`<main id="main" tabindex="-1"><h1>Files</h1></main>`;
+export function FilesView() {
+  const place = useStore(route);
+  const { names } = useStore(buckets);
+  // The name comes from a link that anybody can write, and it becomes part of paths.
+  const isNamed = isBucketName(place.bucket);
+  const [bucket, prefix] = isNamed ? [place.bucket, place.prefix] : [names?.[0], ''];
+  useEffect(() => {
+    loadBuckets().catch(report);
+  }, [place.bucket]);
+  useEffect(() => {
+    if (!isNamed && bucket && route.state === place && place.view === 'files') location.replace(folderHref(bucket));
+  }, [place, bucket]);
+  if (!bucket) return html`<main class="files bare" id="main" tabindex="-1">${names && html`<${FirstBucket}/>`}</main>`;
+  return html`
+    <main class="files ${place.view === 'buckets' ? 'at-buckets' : ''}" id="main" tabindex="-1">
+      <${BucketList} names=${names ?? []} current=${bucket}/>
+      <${Folder} key="${bucket}/${prefix}" bucket=${bucket} prefix=${prefix}/>
+      <${OpenDialog}/>
+    </main>`;
+}

@@ -10,7 +10,8 @@ const CHECK_MILLIS = 10_000;
 
 let clusterClockOffset = 0;
 
-export const clusterMillis = () => Date.now() + clusterClockOffset;
+/** The time of the cluster. The clock of the browser may be wrong, or jump. */
+export const clusterMillis = () => performance.now() + clusterClockOffset;
 
 /** The address of a path on the connected node. Parameters without a value are left out. */
 export function urlOf(path, query = {}) {
@@ -34,7 +35,7 @@ async function exchange(method, path, options, signal) {
   const response = await send(urlOf(path, query), { method, headers, body, keepalive, signal, cache: 'no-store' });
   if (response.headers.has('X-Kepler-Time')) {
     noteAnswer();
-    clusterClockOffset = response.headers.get('X-Kepler-Time') - Date.now();
+    clusterClockOffset = response.headers.get('X-Kepler-Time') - performance.now();
   }
   if (!response.ok) throw await Problem.of(response);
   return read(response);

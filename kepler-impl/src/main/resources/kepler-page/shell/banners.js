@@ -43,14 +43,15 @@ function ConnectionBanner() {
 }
 
 export function Banners() {
-  const { error, delay, announcement } = useStore(notices);
+  const { error, delay, progress, announcement } = useStore(notices);
   const { lostAt } = useStore(connection);
-  const dismiss = () => notices.update({ error: null });
+  const dismiss = notice => () => notices.update({ [notice]: null });
   return html`
     <div role="status" aria-atomic="false">
       <${ConnectionBanner}/>
       ${delay && !lostAt && html`<${Banner}><${Delay} ...${delay}/><//>`}
-      ${error && html`<${Banner} tone="bad" title=${error.title} onClose=${dismiss}>${error.text}<//>`}
+      ${progress && html`<${Banner} tone="plain" onClose=${dismiss('progress')}>${progress}<//>`}
+      ${error && html`<${Banner} tone="bad" title=${error.title} onClose=${dismiss('error')}>${error.text}<//>`}
       <p class="unseen">${announcement}</p>
     </div>`;
 }

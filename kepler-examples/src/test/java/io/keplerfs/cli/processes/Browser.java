@@ -236,6 +236,46 @@ final class Browser implements AutoCloseable {
         return this;
     }
 
+    /** Drags files or folders from outside the browser over the page. */
+    Browser drag(Path... files) {
+        return dragEvent("dragEnter", files).dragEvent("dragOver", files).awaitElement(".drop");
+    }
+
+    Browser drop(Path... files) {
+        return awaitElement(".browse").drag(files).dragEvent("dragOver", files).dragEvent("drop", files).awaitGone(".drop");
+    }
+
+    private Browser dragEvent(String type, Path... files) {
+        List<String> paths = Stream.of(files).map(Path::toString).toList();
+        Map<String, ?> dragged = Map.of("items", List.of(), "files", paths, "dragOperationsMask", 1);
+        devTools.call("Input.dispatchDragEvent", Map.of("type", type, "x", 300, "y", 300, "data", dragged));
+        return this;
+    }
+
+    /** Clicks a button that opens the browser's dialog for files, and answers that dialog. */
+    Browser chooseFile(String button, Path file) {
+        CompletableFuture<JsonObject> opened = new CompletableFuture<>();
+        devTools.on("Page.fileChooserOpened", opened::complete);
+        devTools.call("Page.setInterceptFileChooserDialog", Map.of("enabled", true));
+        click(button);
+        JsonElement input = opened.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join().get("backendNodeId");
+        devTools.call("DOM.setFileInputFiles", Map.of("backendNodeId", input, "files", List.of(file.toString())));
+        return this;
+    }
+
+    /** Clicks Download, and waits until the directory has these files. */
+    void download(Path directory, List<String> names) {
+        devTools.call("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
+        click("Download");
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(names));
+    }
+
+    /** Lets requests fail whose address matches a pattern. The next call replaces the patterns. */
+    Browser block(String... patterns) {
+        devTools.call("Network.setBlockedURLs", Map.of("urls", patterns));
+        return this;
+    }
+
     Browser signIn(String token) {
         return fill("#secret", token).click("Sign in").awaitGone(".sign-in");
     }

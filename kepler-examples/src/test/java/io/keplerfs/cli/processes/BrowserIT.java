@@ -47,7 +47,6 @@ class BrowserIT {
     @TempDir
     private Path home;
 
-    private final String program = ToolCheck.program("chromium");
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -73,16 +72,12 @@ class BrowserIT {
 
     @Test
     void aReboundNameGets421() throws Exception {
-        try (KeplerNode node = startNode(List.of())) {
-            Process browser =
-                    open("--dump-dom", "http://evil.example:" + node.address().httpPort() + "/v1/files/box");
-            try {
-                assertThat(new String(browser.getInputStream().readAllBytes(), UTF_8))
-                        .contains("\"status\":421")
-                        .doesNotContain("a.svg");
-            } finally {
-                close(browser);
-            }
+        try (KeplerNode node = startNode(List.of()); Browser browser = new Browser(List.of())) {
+String url = "http://evil.example:" + node.address().httpPort();
+browser.allow(url).devTools.call("Page.navigate", Map.of("url", url));
+browser.awaitText(".banner", "add it to HTTP_HOSTS");
+
+assertThat(browser.evaluate("fetch('/v1/files/box').then(answer => answer.text())").getAsString()).contains("\"status\":421").doesNotContain("a.svg");
         }
     }
 
@@ -111,41 +106,9 @@ class BrowserIT {
             }
         });
         site.start();
-        Process browser = open(origin);
-        try {
+        try (Chromium browser = new Chromium()) {
+browser.call("Page.navigate", Map.of("url", origin));
             return report.get(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        } finally {
-            close(browser);
         }
-    }
-
-    /** The profile is not in the temporary directory of the test, because helpers of the browser write to it for a moment after its end. */
-    private Process open(String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                program,
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--no-proxy-server",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--host-resolver-rules=MAP evil.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                "--user-data-dir="
-                        + Files.createTempDirectory(Path.of("target"), "chromium")
-                                .toAbsolutePath()));
-        if (System.getProperty("user.name").equals("root")) {
-            command.add("--no-sandbox");
-        }
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-    }
-
-    private static void close(Process browser) throws InterruptedException {
-        browser.descendants().forEach(ProcessHandle::destroyForcibly);
-        browser.destroyForcibly().waitFor();
     }
 }

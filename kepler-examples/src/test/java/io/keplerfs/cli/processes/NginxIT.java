@@ -136,8 +136,7 @@ class NginxIT {
     }
 
     /** Two of the three nodes in it are down. */
-    @Test
-    void theConfigurationOfTheDocumentsCarriesLargeFilesOddKeysAndLinks() throws Exception {
+    private void startAsDocumented() throws Exception {
         int node = startNode(List.of(SECRET));
         List<String> openssl = new ArrayList<>(List.of(ToolCheck.program("openssl")));
         openssl.addAll(List.of(
@@ -152,6 +151,26 @@ class NginxIT {
                 .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
                 .replace("listen 443", "listen 127.0.0.1:" + port)
                 .replace("/etc/nginx", home.toString()));
+}
+
+@Test
+@Tag("long")
+void thePageWorksThroughTheProxyAndLearnsNoAddressOfAMember() throws Exception {
+startAsDocumented();
+try (Browser browser = new Browser(List.of())) {
+browser.devTools.call("Security.setIgnoreCertificateErrors", Map.of("ignore", true));
+browser.open("https://files.example:" + port).signIn(Credentials.root(SECRET).bearerToken()).awaitText(".via", "node-a");
+browser.drop(Files.writeString(home.resolve("a.txt"), "through nginx")).click("a.txt");
+browser.download(home.resolve("downloads"), List.of("a.txt"));
+
+assertThat(home.resolve("downloads/a.txt")).hasContent("through nginx");
+assertThat(browser.evaluate("document.head.innerHTML").getAsString()).doesNotContain("127.0.0.1");
+}
+}
+
+    @Test
+    void theConfigurationOfTheDocumentsCarriesLargeFilesOddKeysAndLinks() throws Exception {
+startAsDocumented();
         String url = "https://127.0.0.1:" + port;
         Path certificate = home.resolve("files.crt");
 

@@ -1,0 +1,72 @@
+import { call } from '../net/api.js';
+import { session } from '../net/session.js';
+import { folderHref, openFolder } from '../shell/route.js';
+import { html } from '../ui/html.js';
+import { Orbit } from '../ui/orbit.js';
+import { Store } from '../ui/store.js';
+import { Icon } from '../ui/widgets.js';
+import { ask, Field, FormDialog, useForm } from './dialogs.js';
+
+const NAME = /^(?!.*\.\.)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+const NAME_RULE = '3 to 63 small letters, digits, dots and hyphens.';
+
+export const buckets = new Store({ names: null });
+
+export const isBucketName = name => NAME.test(name);
+
+/** A node lists the buckets that the key may read. Those that it may only write are named in its rights. */
+export async function loadBuckets() {
+  const readable = (await call('GET', '/v1/buckets')).buckets.map(bucket => bucket.name);
+  const writable = session.state.rights?.write.filter(isBucketName) ?? [];
+  buckets.update({ names: [...new Set([...readable, ...writable])].sort() });
+}
+
+async function createBucket({ name }) {
+  if (!isBucketName(name)) throw new Error(`Use ${NAME_RULE} Begin and end with a letter or digit.`);
+  await call('PUT', `/v1/buckets/${name}`);
+  await loadBuckets();
+  openFolder(name);
+}
+
+function newBucket() {
+  const fields = html`<${Field} label="Name of the bucket" name="name" required/><small>${NAME_RULE}</small>`;
+  ask(FormDialog, { title: 'New bucket', action: 'Create bucket', fields, accept: createBucket });
+}
+
+export const BucketList = ({ names, current }) => html`
+  <nav class="buckets" aria-label="Buckets">
+    <h2>Buckets</h2>
+    <ul>
+      ${names.map(name => html`
+        <li key=${name}>
+          <a href=${folderHref(name)} aria-current=${name === current || null}>
+            <${Icon} name="bucket"/><span>${name}</span>
+          </a>
+        </li>`)}
+    </ul>
+    <button class="quiet" onClick=${newBucket}><${Icon} name="plus"/>New bucket</button>
+  </nav>`;
+
+export function FirstBucket() {
+  const { submit, error } = useForm(createBucket);
+  if (session.state.rights?.buckets.length === 0) {
+    return html`
+      <div class="empty">
+        <${Orbit}/><h1>There is no bucket for your key</h1>
+        <p>Whoever runs this cluster can give it the right to one: <span class="code">kepler access change</span></p>
+      </div>`;
+  }
+  return html`
+    <div class="empty">
+      <${Orbit}/><h1>Nothing is stored here yet</h1>
+      <p>Files lie in buckets. Make the first one, then drop files into it.</p>
+      <form onSubmit=${submit}>
+        <label for="first">Name of the bucket</label>
+        <div class="join">
+          <input id="first" name="name" placeholder="photos" autocomplete="off" autocapitalize="off"/>
+          <button class="main">Create bucket</button>
+        </div>
+        ${error ?? html`<small>${NAME_RULE}</small>`}
+      </form>
+    </div>`;
+}

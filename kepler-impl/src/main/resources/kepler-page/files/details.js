@@ -1,0 +1,103 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { session } from '../net/session.js';
+import { bytes, dateAndTime, plural } from '../ui/format.js';
+import { useLoaded } from '../ui/hooks.js';
+import { html } from '../ui/html.js';
+import { announce } from '../ui/notices.js';
+import { Dialog, Icon, IconButton } from '../ui/widgets.js';
+import { copyTo, download, remove, rename } from './actions.js';
+import { signLink } from './calls.js';
+import { Copies } from './copies.js';
+import { ask, Field } from './dialogs.js';
+import { baseName, folderOf, Name, visible } from './names.js';
+import { Preview } from './preview.js';
+
+const LINK_LIFETIMES = [['1 hour', 3600], ['1 day', 86_400], ['7 days', 604_800]];
+
+/** Copies through a selected field, because a page over plain HTTP has no navigator.clipboard. */
+function useClipboard(text) {
+  const [copiedText, setCopiedText] = useState(null);
+  const copy = ({ currentTarget: button }) => {
+    const field = Object.assign(document.createElement('input'), { value: text, className: 'unseen' });
+    button.after(field);
+    field.select();
+    if (document.execCommand('copy')) {
+      setCopiedText(text);
+      announce('Copied');
+    }
+    field.remove();
+    button.focus();
+  };
+  return { copy, isCopied: copiedText === text };
+}
+
+function ShareDialog({ file, close }) {
+  const [expiresInSeconds, setLifetime] = useState(86_400);
+  const { value: link, error } = useLoaded(() => signLink(file, { expiresInSeconds }), [expiresInSeconds]);
+  const { copy, isCopied } = useClipboard(link);
+  return html`
+    <${Dialog} title="Share ${visible(baseName(file.key))}" onClose=${close}>
+      <p>Anybody with the link can read this version of the file. It ends early if your key is removed.</p>
+      <label class="field">Valid for
+        <select value=${expiresInSeconds} onChange=${event => setLifetime(Number(event.target.value))}>
+          ${LINK_LIFETIMES.map(([name, seconds]) => html`<option value=${seconds}>${name}</option>`)}
+        </select>
+      </label>
+      <${Field} label="Link" name="link" readonly value=${link ?? ''} onFocus=${event => event.target.select()}/>
+      ${error && html`<p class="wrong" role="alert">${error.message}</p>`}
+      <div class="does">
+        <button class="main" disabled=${!link} onClick=${copy}>${isCopied ? 'Copied' : 'Copy link'}</button>
+        <button class="quiet" onClick=${close}>Close</button>
+      </div>
+    <//>`;
+}
+
+function Actions({ file, onShow }) {
+  const [showsMore, setShowsMore] = useState(false);
+  return html`
+    <div class="does">
+      <button class="main" onClick=${() => download([file])}><${Icon} name="down"/>Download</button>
+      ${session.state.auth === 'keys' && html`<button onClick=${() => ask(ShareDialog, { file })}>Share link</button>`}
+      <${IconButton} icon="more" kind="more" label="Rename, copy or delete" aria-expanded=${showsMore}
+        onClick=${() => setShowsMore(!showsMore)}/>
+    </div>
+    <div class="does" hidden=${!showsMore}>
+      <button onClick=${() => rename(file).then(renamed => renamed && onShow(renamed.key))}>Rename…</button>
+      <button onClick=${() => copyTo([file], folderOf(file.key))}>Copy to…</button>
+      <button class="danger" onClick=${() => remove([file])}><${Icon} name="trash"/>Delete</button>
+    </div>`;
+}
+
+function Facts({ file: { sizeBytes, modifiedAt, contentType, version } }) {
+  const { copy, isCopied } = useClipboard(version);
+  return html`
+    <dl>
+      <div><dt>Size</dt><dd>${bytes(sizeBytes)} <span class="faint num">(${plural(sizeBytes, 'byte')})</span></dd></div>
+      <div><dt>Changed</dt><dd>${dateAndTime(modifiedAt)}</dd></div>
+      <div><dt>Type</dt><dd>${contentType}</dd></div>
+      <div><dt>Version</dt><dd class="code">
+        ${version.slice(0, 12)}…
+        <${IconButton} icon=${isCopied ? 'check' : 'copy'} kind="small" label="Copy the whole version id" onClick=${copy}/>
+      </dd></div>
+    </dl>`;
+}
+
+/** Shows one version of a file. `onShow` gets the key of the file to show instead, or null. */
+export function Details({ file, onShow }) {
+  const panel = useRef();
+  const name = baseName(file.key);
+  const close = () => onShow(null);
+  useLayoutEffect(() => panel.current.focus(), []);
+  return html`
+    <aside class="details" ref=${panel} tabindex="-1" aria-label="About ${visible(name)}">
+      <header>
+        <${IconButton} icon="back" kind="back" label="Back to the list" onClick=${close}/>
+        <h2><${Name} of=${name}/></h2>
+        <${IconButton} icon="close" label="Close" onClick=${close}/>
+      </header>
+      <${Preview} file=${file}/>
+      <${Actions} file=${file} onShow=${onShow}/>
+      <${Facts} file=${file}/>
+      <${Copies} file=${file}/>
+    </aside>`;
+}

@@ -1,0 +1,98 @@
+// The entries of the open folder. An entry is a FileInfo, or a place with `isFolder`.
+import { byName } from '../ui/format.js';
+import { Store } from '../ui/store.js';
+import { listPage } from './calls.js';
+
+/** Beyond this, the user has to search. */
+export const MAX_ENTRIES = 100_000;
+
+/** Many small uploads must not sort the list once each. */
+const PUBLISH_MILLIS = 100;
+
+const NOTHING = { entries: [], pages: 0, next: undefined, error: null };
+
+export const listing = new Store({ bucket: '', prefix: '', search: '', ...NOTHING });
+
+let byKey = new Map();
+let publishing = null;
+
+/** The running request, and what this page has changed since it began. Its answer may lack those changes. */
+let loading = null;
+
+/** Within one folder, the old entries stay until the new ones are there. */
+export function showFolder(bucket, prefix, search) {
+  if (bucket !== listing.state.bucket || prefix !== listing.state.prefix) {
+    byKey = new Map();
+    listing.update({ bucket, prefix, search, ...NOTHING });
+  }
+  load(search);
+}
+
+export function loadMore() {
+  const { search, next, error } = listing.state;
+  if (next && !loading && !error && byKey.size < MAX_ENTRIES) load(search, next);
+}
+
+/** Shows what others have written. A list of several pages would lose its position, so it stays as it is. */
+export function refresh() {
+  const { search, pages, error } = listing.state;
+  if (!loading && (pages === 1 || error)) load(search);
+}
+
+async function load(search, after) {
+  const { bucket, prefix, pages } = listing.state;
+  const own = { stop: new AbortController(), changes: [] };
+  loading?.stop.abort();
+  loading = own;
+  try {
+    const page = await listPage(bucket, { prefix: prefix + search, delimiter: '/', after }, own.stop.signal);
+    own.stop.signal.throwIfAborted();
+    if (!after) byKey = new Map();
+    page.commonPrefixes.forEach(key => byKey.set(key, { bucket, key, isFolder: true }));
+    page.files.forEach(file => byKey.set(file.key, file));
+    listing.update({ search, next: page.next, pages: after ? pages + 1 : 1, error: null });
+    own.changes.forEach(apply => apply());
+    publish();
+  } catch (error) {
+    if (loading === own) listing.update({ error });
+  } finally {
+    if (loading === own) loading = null;
+  }
+}
+
+/** Shows the noted changes now. */
+export function publish() {
+  clearTimeout(publishing);
+  publishing = null;
+  listing.update({ entries: [...byKey.values()] });
+}
+
+function change(bucket, apply) {
+  if (bucket !== listing.state.bucket) return;
+  apply();
+  loading?.changes.push(apply);
+  publishing ??= setTimeout(publish, PUBLISH_MILLIS);
+}
+
+export function noteWritten(file) {
+  change(file.bucket, () => {
+    const { bucket, prefix, search } = listing.state;
+    if (!file.key.startsWith(prefix + search)) return;
+    const slash = file.key.indexOf('/', prefix.length + search.length);
+    const entry = slash < 0 ? file : { bucket, key: file.key.slice(0, slash + 1), isFolder: true };
+    byKey.set(entry.key, entry);
+  });
+}
+
+export function noteDeleted({ bucket, key, version }) {
+  change(bucket, () => byKey.get(key)?.version === version && byKey.delete(key));
+}
+
+const compare = (a, b) => Number(a > b) - Number(a < b);
+
+/** Folders come first. Names that come in pages keep the order of the server, so that a new page goes to the end. */
+export function sorted(entries, { field, isDescending }, isPaged) {
+  const compareNames = isPaged ? compare : byName;
+  const compareFields = (a, b) => (field !== 'key' && compare(a[field], b[field])) || compareNames(a.key, b.key);
+  return entries.toSorted((a, b) => compare(!a.isFolder, !b.isFolder) || (isDescending ? -1 : 1) * compareFields(a, b));
+}

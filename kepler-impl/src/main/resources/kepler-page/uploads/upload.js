@@ -1,0 +1,186 @@
+import { noteWritten, refresh } from '../files/listing.js';
+import { baseName, visible } from '../files/names.js';
+import { freeTarget, replacingCondition } from '../files/same-name.js';
+import { announce } from '../ui/notices.js';
+import { forget, recallAll, remember } from '../ui/storage.js';
+import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './transfer.js';
+
+/** The cluster keeps parts for a week after the last one. */
+const RECORD_LIFE_MILLIS = 7 * 86_400_000;
+const RECORD = 'upload.';
+const RATE_WINDOW_MILLIS = 5000;
+
+/**
+ * One file on its way into the cluster.
+ *
+ *   waiting -> sending -> done
+ *   waiting, sending -> paused -> waiting
+ *   sending -> failed -> waiting
+ *   sending -> conflict -> waiting    somebody else wrote the name, and the user decides
+ *   sending -> changed                the file on the disk is not the same any more
+ *   interrupted -> waiting            after a reload, the user chooses the file again
+ *   any -> removed
+ */
+export class Upload {
+  state = 'waiting';
+  error = null;
+
+  /** The same for all files of one drop. */
+  addedAt = 0;
+
+  /** Names an upload in parts, once it has begun. */
+  id = null;
+
+  /** Names a put of the whole file, once it has begun. */
+  versionHeader = null;
+
+  storedBytes = 0;
+  bytesPerSecond = 0;
+
+  /** Set while sending. */
+  transfer = null;
+
+  /** The FileInfo with its receipt, when done. */
+  stored = null;
+
+  #onChange;
+  #replacing;
+  #samples = [];
+
+  /** While the upload is interrupted, `file` has only name, size and date. */
+  constructor(file, target, onChange) {
+    this.file = file;
+    this.size = file.size;
+    this.target = target;
+    this.#onChange = onChange;
+  }
+
+  /** Returns the unfinished uploads in parts that this browser remembers. */
+  static recallAll(onChange) {
+    const isExpired = record => Date.now() - record.savedAt > RECORD_LIFE_MILLIS;
+    recallAll(RECORD).filter(isExpired).forEach(record => forget(RECORD + record.id));
+    return recallAll(RECORD).map(({ file, target, id, storedBytes }) =>
+      Object.assign(new Upload(file, target, onChange), { state: 'interrupted', id, storedBytes }));
+  }
+
+  get name() {
+    return visible(baseName(this.target.key));
+  }
+
+  get doneBytes() {
+    return this.state === 'done' ? this.size : this.storedBytes + (this.transfer?.unconfirmedBytes ?? 0);
+  }
+
+  get isActive() {
+    return this.state === 'waiting' || this.state === 'sending';
+  }
+
+  #become(state, error = null) {
+    if (this.state === 'removed') return;
+    this.transfer?.stop();
+    this.transfer = state === 'sending' ? new Transfer(this) : null;
+    this.#samples = [];
+    Object.assign(this, { state, error, bytesPerSecond: 0 });
+    if (error) announce(`${this.name} is not uploaded. ${error.message}`);
+    this.#onChange();
+  }
+
+  async send() {
+    this.#become('sending');
+    const { transfer } = this;
+    try {
+      this.stored = await transfer.run();
+      forget(RECORD + this.id);
+      noteWritten(this.stored);
+      this.#become('done');
+    } catch (error) {
+      if (this.transfer === transfer) await this.#fail(error).catch(further => this.#become('failed', further));
+    }
+  }
+
+  async #fail(error) {
+    if (error.kind === 'precondition-failed') {
+      // "Replace" is about the version that is there while the user is asked, and about no later one.
+      this.#replacing = await replacingCondition(this.target);
+      this.versionHeader = null;
+      this.#become('conflict', error);
+      refresh();
+    } else if (error instanceof FileChangedError) {
+      this.#become('changed', error);
+      this.#dropParts();
+    } else {
+      this.#become('failed', error);
+    }
+  }
+
+  pause() {
+    if (this.isActive) this.#become('paused');
+  }
+
+  goOn() {
+    if (this.state === 'paused' || this.state === 'failed') this.#become('waiting');
+  }
+
+  replace() {
+    if (this.state !== 'conflict') return;
+    // A join can change the condition with which the upload began, but cannot drop it.
+    if (Object.keys(this.#replacing).length === 0) this.#dropParts();
+    this.target = { ...this.target, condition: this.#replacing };
+    this.#become('waiting');
+  }
+
+  /** Parts belong to a name, so they are sent again. */
+  async keepBoth() {
+    const target = await freeTarget(this.target);
+    if (this.state !== 'conflict') return;
+    this.#dropParts();
+    this.target = target;
+    this.#become('waiting');
+  }
+
+  looksLike(file) {
+    return ['name', 'size', 'lastModified'].every(field => file[field] === this.file[field]);
+  }
+
+  async resumeWith(file) {
+    const isSame = this.looksLike(file) && await fitsStoredParts(this, file);
+    if (this.state !== 'interrupted') return;
+    if (isSame) {
+      this.file = file;
+      this.#become('waiting');
+    } else {
+      this.#become('interrupted', new Error('This is another file, or it has changed. Choose the same one, or cancel.'));
+    }
+  }
+
+  remove() {
+    if (this.state !== 'done') this.#dropParts();
+    this.#become('removed');
+  }
+
+  #dropParts() {
+    if (!this.id) return;
+    abortParts(this);
+    forget(RECORD + this.id);
+    Object.assign(this, { id: null, storedBytes: 0 });
+  }
+
+  /** Replaces the id. The cluster may have forgotten an earlier one. */
+  noteBegun(id) {
+    forget(RECORD + this.id);
+    this.id = id;
+  }
+
+  noteStored(storedBytes) {
+    const { id, target, file: { name, size, lastModified } } = this;
+    this.storedBytes = storedBytes;
+    remember(RECORD + id, { id, target, file: { name, size, lastModified }, storedBytes, savedAt: Date.now() });
+  }
+
+  measureRate() {
+    const now = { at: performance.now(), bytes: this.transfer.sentBytes };
+    this.#samples = [...this.#samples.filter(sample => now.at - sample.at < RATE_WINDOW_MILLIS), now];
+    const [oldest] = this.#samples;
+    this.bytesPerSecond = 1000 * (now.bytes - oldest.bytes) / Math.max(1, now.at - oldest.at);
+  }
+}
