@@ -35,7 +35,8 @@
     <logback.version>1.6.0</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.1</progressbar.version>
-    <preact.version>10.27.2</preact.version>
+    <!-- The later WebJars up to 10.28.0 have CVE-2026-22028. -->
+    <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
     <axe.version>4.11.0</axe.version>
     <jspecify.version>1.0.1</jspecify.version>
