@@ -27,3 +27,6 @@ function Page() {
 render(html`<${Page}/>`, document.getElementById('page'));
 followEvents(applyEvent);
 loadSession().catch(report);
+
+// A browser loads a font at its first use. By then the node that has served the page may be dead.
+Promise.allSettled([...document.fonts].map(font => font.load()));

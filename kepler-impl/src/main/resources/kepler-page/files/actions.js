@@ -4,10 +4,10 @@ import { number, plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { announce, notices, report } from '../ui/notices.js';
 import { buckets } from './buckets.js';
-import { copyFile, deleteFile, listPage, readBeginning, signLink } from './calls.js';
-import { deleteSoon, isBeingDeleted } from './deletions.js';
+import { copyFile, listPage, readBeginning, signLink } from './calls.js';
+import { deleteSoon, deleteVersion, isBeingDeleted } from './deletions.js';
 import { ask, Field, FormDialog } from './dialogs.js';
-import { noteDeleted, noteWritten, publish, refresh } from './listing.js';
+import { noteWritten, publish, refresh, refreshFile } from './listing.js';
 import { asPrefix, baseName, checkKey, folderOf, visible } from './names.js';
 import { chooseTargets, freeTarget } from './same-name.js';
 
@@ -75,6 +75,9 @@ async function copyOne(file, target) {
     noteWritten(copy);
     return copy;
   } catch (problem) {
+    if (problem.kind === 'not-found' && (await refreshFile(file))?.version !== file.version) {
+      throw new Error(`Somebody else wrote or deleted ${visible(baseName(file.key))} in the meantime.`);
+    }
     if (problem.kind !== 'precondition-failed') throw problem;
     const [next] = await chooseTargets(target.bucket, [target.key]);
     // A key that may not read the bucket does not see what is in the way.
@@ -92,7 +95,7 @@ function askForFolder(bucket, prefix) {
     </label>
     <${Field} label="Folder" name="folder" defaultValue=${prefix} placeholder="None"/>
     <small>A copy takes no room on the disks.</small>`;
-  const accept = values => ({ bucket: values.bucket, prefix: values.folder === prefix ? prefix : asPrefix(values.folder) });
+  const accept = ({ folder, ...place }) => ({ ...place, prefix: folder === prefix ? prefix : asPrefix(folder) });
   return ask(FormDialog, { title: 'Copy to…', action: 'Copy', fields, accept });
 }
 
@@ -134,8 +137,7 @@ export const rename = reporting('The file was not renamed.', async file => {
   const copy = await copyOne(file, target);
   if (!copy) return null;
   await reporting('The file has its new name, but the old name stays too.', async () => {
-    await deleteFile(file);
-    noteDeleted(file);
+    await deleteVersion(file);
     announce(`Renamed to ${visible(baseName(copy.key))}`);
   })();
   publish();

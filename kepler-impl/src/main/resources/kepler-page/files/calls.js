@@ -43,12 +43,7 @@ export function copyFile(file, { bucket, key, condition }) {
 /** Deletes only the version that the user has seen. */
 export async function deleteFile(file) {
   const headers = { ...conditionHeaders({ ifMatch: file.version }), ...newVersionHeader() };
-  try {
-    await call('DELETE', pathOf('files', file), { headers, keepalive: true });
-  } catch (problem) {
-    const isGoneAnyway = problem.kind === 'precondition-failed' && !await findFile(file);
-    if (!isGoneAnyway) throw problem;
-  }
+  await call('DELETE', pathOf('files', file), { headers, keepalive: true });
 }
 
 /** Returns an address that needs no key. Without a `version`, it shows whatever has the name. */

@@ -1,11 +1,11 @@
-// The cluster cannot bring a deleted file back. So the page first only hides it, and deletes it after the time for Undo.
+// The cluster cannot bring a deleted file back. So the page hides it, and deletes it after the time for Undo.
 import { limiter } from '../net/waiting.js';
 import { plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Store, useStore } from '../ui/store.js';
 import { deleteFile } from './calls.js';
-import { noteDeleted, publish, refresh } from './listing.js';
+import { noteDeleted, publish, refresh, refreshFile } from './listing.js';
 import { baseName, visible } from './names.js';
 
 const UNDO_MILLIS = 8000;
@@ -70,9 +70,18 @@ async function deleteAll(entries) {
 }
 
 async function send(file) {
-  if (!unsent.delete(file)) return;
-  await deleteFile(file);
-  noteDeleted(file);
+  if (unsent.delete(file)) await deleteVersion(file);
+}
+
+/** Deletes at once. It fails if the name has another version by now, and the list then shows that one. */
+export async function deleteVersion(file) {
+  try {
+    await deleteFile(file);
+    noteDeleted(file);
+  } catch (problem) {
+    const isGoneAnyway = problem.kind === 'precondition-failed' && !await refreshFile(file);
+    if (!isGoneAnyway) throw problem;
+  }
 }
 
 addEventListener('beforeunload', event => {

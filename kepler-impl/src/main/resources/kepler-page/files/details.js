@@ -77,7 +77,8 @@ function Facts({ file: { sizeBytes, modifiedAt, contentType, version } }) {
       <div><dt>Type</dt><dd>${contentType}</dd></div>
       <div><dt>Version</dt><dd class="code">
         ${version.slice(0, 12)}…
-        <${IconButton} icon=${isCopied ? 'check' : 'copy'} kind="small" label="Copy the whole version id" onClick=${copy}/>
+        <${IconButton} icon=${isCopied ? 'check' : 'copy'} kind="small" label="Copy the whole version id"
+          onClick=${copy}/>
       </dd></div>
     </dl>`;
 }

@@ -11,7 +11,7 @@ import { UploadTray } from '../uploads/tray.js';
 import { copyTo, download, newFolder, remove } from './actions.js';
 import { deletions, isBeingDeleted, undo, UndoBar } from './deletions.js';
 import { Details } from './details.js';
-import { listing, MAX_ENTRIES, refresh, showFolder, sorted } from './listing.js';
+import { listing, MAX_ENTRIES, refresh, reload, showFolder, sorted } from './listing.js';
 import { Name, visible } from './names.js';
 import { FileTable } from './table.js';
 
@@ -27,7 +27,7 @@ function countOf(entries, hasMore) {
 function Path({ bucket, prefix, count }) {
   const parts = [bucket, ...prefix.split('/').slice(0, -1)];
   const hrefOf = index => folderHref(bucket, [...parts.slice(1, index + 1), ''].join('/'));
-  const last = { 'aria-current': 'page', 'onClick': refresh };
+  const last = { 'aria-current': 'page', 'onClick': reload };
   return html`
     <h1 class="unseen">${visible(parts.at(-1))}</h1>
     <header class="where">
@@ -75,7 +75,8 @@ function ListNote({ rowCount, onShowAll }) {
   const { bucket, prefix, search, pages, next, error } = useStore(listing);
   const note = (title, more) => html`<div class="empty" role="status"><h2>${title}</h2>${more}</div>`;
   if (error) {
-    return note('This folder cannot be listed', html`<p>${error.message}</p><button onClick=${refresh}>Try again</button>`);
+    return note('This folder cannot be listed', html`
+      <p>${error.message}</p><button onClick=${reload}>Try again</button>`);
   }
   if (next && rowCount >= MAX_ENTRIES) return note('The list ends here. Search for the other names, or use kepler ls');
   if (rowCount > 0 || pages === 0 || next) return null;

@@ -1,7 +1,7 @@
 // The entries of the open folder. An entry is a FileInfo, or a place with `isFolder`.
 import { byName } from '../ui/format.js';
 import { Store } from '../ui/store.js';
-import { listPage } from './calls.js';
+import { findFile, listPage } from './calls.js';
 
 /** Beyond this, the user has to search. */
 export const MAX_ENTRIES = 100_000;
@@ -33,15 +33,24 @@ export function loadMore() {
   if (next && !loading && !error && byKey.size < MAX_ENTRIES) load(search, next);
 }
 
+export const reload = () => load(loading?.search ?? listing.state.search);
+
 /** Shows what others have written. A list of several pages would lose its position, so it stays as it is. */
 export function refresh() {
-  const { search, pages, error } = listing.state;
-  if (!loading && (pages === 1 || error)) load(search);
+  if (listing.state.pages === 1) reload();
+}
+
+/** Shows and returns what has the name of this file now. */
+export async function refreshFile(file) {
+  const current = await findFile(file);
+  if (current) noteWritten(current);
+  else noteDeleted(file);
+  return current;
 }
 
 async function load(search, after) {
   const { bucket, prefix, pages } = listing.state;
-  const own = { stop: new AbortController(), changes: [] };
+  const own = { search, stop: new AbortController(), changes: [] };
   loading?.stop.abort();
   loading = own;
   try {

@@ -17,7 +17,7 @@ const KINDS = [
   ['image', /^image\//, /\.(png|jpe?g|gif|webp|avif)$/i],
   ['audio', /^audio\//, /\.(mp3|ogg|wav|flac|m4a)$/i],
   ['video', /^video\//, /\.(mp4|webm)$/i],
-  ['text', /^text\/|\b(json|ndjson|xml|yaml|toml|javascript|sh|sql)$/, /\.(txt|md|log|csv|json|ya?ml|toml|conf|ini)$/i],
+  ['text', /^text\/|\b(json|ndjson|xml|yaml|toml|javascript|sh|sql)$/, /\.(txt|md|log|csv|json|ya?ml|toml|conf)$/i],
   ['pdf', /^application\/pdf$/],
 ];
 

@@ -7,7 +7,7 @@ import { Dialog } from '../ui/widgets.js';
 import { findFile, IF_ABSENT, listPage } from './calls.js';
 import { deleteNow, isBeingDeleted } from './deletions.js';
 import { ask } from './dialogs.js';
-import { baseName, numbered, visible } from './names.js';
+import { folderOf, numbered, visible } from './names.js';
 
 const inTurn = limiter(2);
 
@@ -51,12 +51,13 @@ export async function chooseTargets(bucket, keys) {
   if (keys.length === 0) return [];
   const existing = await findExisting(bucket, keys);
   const reserved = new Set(keys);
+  const depth = folderOf(keys.reduce(commonBeginning)).length;
   const targets = [];
   let more = existing.size;
   let answer = {};
   for (const key of keys) {
     const file = existing.get(key);
-    if (file && !answer.isForAll) answer = await ask(SameNameDialog, { name: baseName(key), more: --more });
+    if (file && !answer.isForAll) answer = await ask(SameNameDialog, { name: key.slice(depth), more: --more });
     if (!file) targets.push({ bucket, key, condition: IF_ABSENT });
     else if (answer.choice === 'replace') targets.push({ bucket, key, condition: { ifMatch: file.version } });
     else targets.push(answer.choice === 'both' ? await freeTarget(file, reserved) : null);

@@ -1,4 +1,4 @@
-// The list of a folder. Only the rows near the screen are in the document. Tab stops at one of them, and arrows move on.
+// The list of a folder. Only the rows near the screen are in the document. Tab stops at one, and arrows move on.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { bytes, dateAndTime } from '../ui/format.js';
 import { html } from '../ui/html.js';
@@ -89,7 +89,8 @@ function useRowFocus(box, rowCount) {
   const onKeyDown = event => {
     const { scrollTop, clientHeight } = box.current;
     const page = Math.floor(clientHeight / rowHeight()) - 2;
-    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, End: rowCount, Home: -rowCount }[event.key];
+    const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, End: rowCount, Home: -rowCount };
+    const step = steps[event.key];
     if (!step) return;
     event.preventDefault();
     const next = Math.max(0, Math.min(rowCount - 1, current + step));

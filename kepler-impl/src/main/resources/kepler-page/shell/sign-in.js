@@ -15,7 +15,8 @@ function tokenOf(form) {
 function Introduction() {
   const { label } = useStore(connection);
   const { refusal } = useStore(session);
-  return html`<p>${refusal?.message ?? html`You are connected to <b>${label}</b>. Any node of this cluster will do.`}</p>`;
+  if (refusal) return html`<p>${refusal.message}</p>`;
+  return html`<p>You are connected to <b>${label}</b>. Any node of this cluster will do.</p>`;
 }
 
 export function SignIn() {

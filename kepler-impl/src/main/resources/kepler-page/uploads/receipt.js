@@ -22,8 +22,10 @@ async function countCopies(file, signal) {
 }
 
 export function Receipt({ file }) {
-  const { owners, fsyncedCopies } = file.receipt;
-  const wanted = Math.max(fsyncedCopies, Math.min(owners.length, cluster.state.replicationFactor ?? 3));
+  // A repeated join has no receipt if the node of the first one died.
+  const { owners, fsyncedCopies = 0 } = file.receipt ?? {};
+  const ownerCount = owners?.length ?? (cluster.state.members.length || 3);
+  const wanted = Math.max(fsyncedCopies, Math.min(ownerCount, cluster.state.replicationFactor ?? 3));
   const known = () => confirmed.get(file) ?? fsyncedCopies;
   const [copies, setCopies] = useState(known);
   // If the page cannot ask, for example without the right to read, the receipt stays as it is.
@@ -39,5 +41,7 @@ export function Receipt({ file }) {
     <span class="dots" role="img" aria-label="${copies} of ${wanted} copies">
       ${Array.from({ length: wanted }, (_, index) => html`<i class=${index < copies ? 'on' : ''}></i>`)}
     </span>
-    <span class="up-says num">Safe on ${plural(copies, 'disk')}${copies < wanted && rest}</span>`;
+    <span class="up-says num">
+      ${copies === 0 ? 'Stored' : `Safe on ${plural(copies, 'disk')}${copies < wanted ? rest : ''}`}
+    </span>`;
 }

@@ -149,7 +149,7 @@ export class Upload {
       this.file = file;
       this.#become('waiting');
     } else {
-      this.#become('interrupted', new Error('This is another file, or it has changed. Choose the same one, or cancel.'));
+      this.#become('interrupted', new Error('This is another file, or it has changed. Choose the same one or cancel.'));
     }
   }
 
