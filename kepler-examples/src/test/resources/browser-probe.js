@@ -26,6 +26,22 @@ window.probe = {
     await new Promise(requestAnimationFrame);
   },
 
+  /** Scrolls by three rows in each frame, for two seconds. */
+  async framesPerSecond(selector) {
+    const start = await new Promise(requestAnimationFrame);
+    let frames = 0;
+    for (; await new Promise(requestAnimationFrame) - start <= 2000; frames++) probe.all(selector)[0].scrollBy(0, 111);
+    return frames / 2;
+  },
+
+  /** Timers of this length wait for releaseTimers, so that a slow test does not race with them. */
+  holdTimers(heldMillis) {
+    const [set, clear, held] = [setTimeout, clearTimeout, new Set()];
+    window.setTimeout = (action, millis) => (millis === heldMillis ? held.add(action) && action : set(action, millis));
+    window.clearTimeout = timer => held.delete(timer) || clear(timer);
+    probe.releaseTimers = () => held.forEach(action => action());
+  },
+
   async barriers() {
     await probe.drawn();
     const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];

@@ -20,8 +20,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,8 +33,7 @@ import java.util.stream.Stream;
  */
 final class Browser implements AutoCloseable {
     private static final Path SCREENSHOTS = Path.of("target", "screenshots");
-    private static final Duration PATIENCE =
-            Duration.ofSeconds(Long.getLong("browser.patience", Daemons.PATIENCE.toSeconds()));
+    static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("browser.patience", Daemons.PATIENCE.toSeconds()));
     private static final Map<String, Integer> KEY_CODES = Map.of(
             "Tab",
             9,
@@ -242,7 +243,11 @@ final class Browser implements AutoCloseable {
     }
 
     Browser drop(Path... files) {
-        return awaitElement(".browse").drag(files).dragEvent("dragOver", files).dragEvent("drop", files).awaitGone(".drop");
+        return awaitElement(".browse")
+                .drag(files)
+                .dragEvent("dragOver", files)
+                .dragEvent("drop", files)
+                .awaitGone(".drop");
     }
 
     private Browser dragEvent(String type, Path... files) {
@@ -258,7 +263,8 @@ final class Browser implements AutoCloseable {
         devTools.on("Page.fileChooserOpened", opened::complete);
         devTools.call("Page.setInterceptFileChooserDialog", Map.of("enabled", true));
         click(button);
-        JsonElement input = opened.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join().get("backendNodeId");
+        JsonElement input =
+                opened.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join().get("backendNodeId");
         devTools.call("DOM.setFileInputFiles", Map.of("backendNodeId", input, "files", List.of(file.toString())));
         return this;
     }
@@ -267,7 +273,9 @@ final class Browser implements AutoCloseable {
     void download(Path directory, List<String> names) {
         devTools.call("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
         click("Download");
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(names));
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(names));
     }
 
     /** Lets requests fail whose address matches a pattern. The next call replaces the patterns. */

@@ -14,8 +14,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +47,6 @@ class BrowserIT {
     @TempDir
     private Path home;
 
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aPageOfAnotherPortGetsInOnlyIfItsOriginIsListed(boolean listed) throws Exception {
@@ -72,12 +71,16 @@ class BrowserIT {
 
     @Test
     void aReboundNameGets421() throws Exception {
-        try (KeplerNode node = startNode(List.of()); Browser browser = new Browser(List.of())) {
-String url = "http://evil.example:" + node.address().httpPort();
-browser.allow(url).devTools.call("Page.navigate", Map.of("url", url));
-browser.awaitText(".banner", "add it to HTTP_HOSTS");
+        try (KeplerNode node = startNode(List.of());
+                Browser browser = new Browser(List.of())) {
+            String url = "http://evil.example:" + node.address().httpPort();
+            browser.allow(url).devTools.call("Page.navigate", Map.of("url", url));
+            browser.awaitText(".banner", "add it to HTTP_HOSTS");
 
-assertThat(browser.evaluate("fetch('/v1/files/box').then(answer => answer.text())").getAsString()).contains("\"status\":421").doesNotContain("a.svg");
+            assertThat(browser.evaluate("fetch('/v1/files/box').then(answer => answer.text())")
+                            .getAsString())
+                    .contains("\"status\":421")
+                    .doesNotContain("a.svg");
         }
     }
 
@@ -107,7 +110,7 @@ assertThat(browser.evaluate("fetch('/v1/files/box').then(answer => answer.text()
         });
         site.start();
         try (Chromium browser = new Chromium()) {
-browser.call("Page.navigate", Map.of("url", origin));
+            browser.call("Page.navigate", Map.of("url", origin));
             return report.get(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS);
         }
     }

@@ -10,19 +10,21 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command line and the log of a node whose gateway speaks TLS. */
+/** The command line, the browser page and the log of a node whose gateway speaks TLS. */
 @Tag("long")
 class HttpsIT {
     @TempDir
     Path home;
 
-    @Test
-    void commandsNeedNoNewStepAndOnlyTheOperatorsMistakesReachTheLog() throws Exception {
+    @BeforeEach
+    void makeCertificate() throws Exception {
         Process openssl = new ProcessBuilder(
                         "sh",
                         "-c",
@@ -30,15 +32,44 @@ class HttpsIT {
                 .directory(home.toFile())
                 .start();
         ToolCheck.require(openssl.waitFor() == 0, "needs openssl");
+    }
+
+    private Daemon node(String label) throws IOException {
+        return new Daemon(label, home, FreePorts.next(), FreePorts.next(), 0)
+                .with("HTTP_TLS_CERT", home.resolve("cert").toString())
+                .with("HTTP_TLS_KEY", home.resolve("key").toString());
+    }
+
+    private static String awaitUrl(Daemon node) {
+        String url = "https://127.0.0.1:" + node.port("HTTP_PORT");
+        await().atMost(Daemons.PATIENCE)
+                .failFast(node::requireRunning)
+                .until(() -> node.log().contains(url));
+        return url;
+    }
+
+    @Test
+    void thePageMovesToAnotherNodeWhenItsNodeStops() throws Exception {
+        try (Daemon first = node("node-a").start();
+                Daemon second = node("node-b")
+                        .with("SEEDS", "127.0.0.1:" + first.port("GOSSIP_PORT"))
+                        .start();
+                Browser browser = new Browser(List.of())) {
+            browser.devTools.call("Security.setIgnoreCertificateErrors", Map.of("ignore", true));
+            browser.allow(awaitUrl(second)).open(awaitUrl(first) + "/#/cluster").awaitText("main", "node-b");
+            browser.reload().awaitText(".via", "node-a").evaluate("probe.drawn()");
+
+            first.terminate();
+
+            browser.awaitText(".banner", "This page goes on through node-b");
+        }
+    }
+
+    @Test
+    void commandsNeedNoNewStepAndOnlyTheOperatorsMistakesReachTheLog() throws Exception {
         String certificate = home.resolve("cert").toString();
-        try (Daemon node = new Daemon("node-a", home, FreePorts.next(), 0, 0)
-                .with("HTTP_TLS_CERT", certificate)
-                .with("HTTP_TLS_KEY", home.resolve("key").toString())
-                .start()) {
-            String url = "https://127.0.0.1:" + node.port("HTTP_PORT");
-            await().atMost(Daemons.PATIENCE)
-                    .failFast(node::requireRunning)
-                    .until(() -> node.log().contains(url));
+        try (Daemon node = node("node-a").start()) {
+            String url = awaitUrl(node);
 
             for (int i = 0; i < 20; i++) {
                 assertThat(answerTo(node, "GET / HTTP/1.1\r\n\r\n")).contains("400 Bad Request", "https://");

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,26 +152,30 @@ class NginxIT {
                 .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
                 .replace("listen 443", "listen 127.0.0.1:" + port)
                 .replace("/etc/nginx", home.toString()));
-}
+    }
 
-@Test
-@Tag("long")
-void thePageWorksThroughTheProxyAndLearnsNoAddressOfAMember() throws Exception {
-startAsDocumented();
-try (Browser browser = new Browser(List.of())) {
-browser.devTools.call("Security.setIgnoreCertificateErrors", Map.of("ignore", true));
-browser.open("https://files.example:" + port).signIn(Credentials.root(SECRET).bearerToken()).awaitText(".via", "node-a");
-browser.drop(Files.writeString(home.resolve("a.txt"), "through nginx")).click("a.txt");
-browser.download(home.resolve("downloads"), List.of("a.txt"));
+    @Test
+    @Tag("long")
+    void thePageWorksThroughTheProxyAndLearnsNoAddressOfAMember() throws Exception {
+        startAsDocumented();
+        try (Browser browser = new Browser(List.of())) {
+            browser.devTools.call("Security.setIgnoreCertificateErrors", Map.of("ignore", true));
+            browser.open("https://files.example:" + port)
+                    .signIn(Credentials.root(SECRET).bearerToken())
+                    .awaitText(".via", "node-a");
+            browser.drop(Files.writeString(home.resolve("a.txt"), "through nginx"))
+                    .click("a.txt");
+            browser.download(home.resolve("downloads"), List.of("a.txt"));
 
-assertThat(home.resolve("downloads/a.txt")).hasContent("through nginx");
-assertThat(browser.evaluate("document.head.innerHTML").getAsString()).doesNotContain("127.0.0.1");
-}
-}
+            assertThat(home.resolve("downloads/a.txt")).hasContent("through nginx");
+            assertThat(browser.evaluate("document.head.innerHTML").getAsString())
+                    .doesNotContain("127.0.0.1");
+        }
+    }
 
     @Test
     void theConfigurationOfTheDocumentsCarriesLargeFilesOddKeysAndLinks() throws Exception {
-startAsDocumented();
+        startAsDocumented();
         String url = "https://127.0.0.1:" + port;
         Path certificate = home.resolve("files.crt");
 

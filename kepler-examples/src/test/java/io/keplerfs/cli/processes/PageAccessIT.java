@@ -1,12 +1,27 @@
 package io.keplerfs.cli.processes;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** The browser page of a node that asks for keys: first load, sign-in, rights and links. */
 @Tag("long")
 class PageAccessIT {
     private static final String SECRET = "correct horse battery staple 42";
@@ -14,16 +29,110 @@ class PageAccessIT {
     @TempDir
     private Path home;
 
+    @AutoClose
+    private Daemons nodes;
+
+    @AutoClose
+    private KeplerCluster cluster;
+
+    private AccessKeys keys;
+
+    @AutoClose
+    private Browser browser;
+
+    @BeforeEach
+    void start() throws IOException {
+        ToolCheck.program("chromium");
+        nodes = Daemons.start(home, 1, Map.of("CLUSTER_SECRET", SECRET));
+        cluster = nodes.a().connect();
+        keys = ClusterAdmin.of(cluster).accessKeys();
+        browser = new Browser(nodes.all());
+    }
+
+    private AccessKeys.Created key(Rights rights) throws IOException {
+        return keys.create(AccessKeyOptions.named("page").withRights(rights));
+    }
+
     @Test
-    void thePageAsksForAKeyAndOutlivesItsNode() throws Exception {
-        try (Daemons nodes = Daemons.start(home, 2, Map.of("CLUSTER_SECRET", SECRET));
-                Browser browser = new Browser(nodes.all())) {
-            browser.open(nodes.a().url())
-                    .audit("sign-in")
-                    .signIn(Credentials.root(SECRET).bearerToken())
-                    .awaitText(".via", "node-a");
-            nodes.a().kill();
-            browser.awaitText(".banner", "node-a does not answer. This page goes on through node-b");
+    void aNewcomerSignsInMakesABucketAndSharesAFile() throws Exception {
+        AccessKeys.Created key =
+                key(Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*").with(Right.BUCKETS, "*"));
+        browser.open(nodes.a().url())
+                .fill("#key", key.key().id())
+                .fill("#secret", "wrong")
+                .press("Enter");
+        browser.awaitText(".wrong", "This key and secret do not belong together.")
+                .audit("sign-in");
+        browser.signIn(key.secret())
+                .awaitText("h1", "Nothing is stored here yet")
+                .audit("files-first-bucket");
+        browser.fill("#first", "Photos").press("Enter").awaitText(".wrong", "small letters");
+        browser.fill("#first", "photos")
+                .press("Enter")
+                .awaitText(".empty", "Drop files here, or choose them.")
+                .audit("files-empty");
+
+        browser.chooseFile("Upload", Files.writeString(home.resolve("a.txt"), "shared"))
+                .awaitText(".uploads", "Safe on 1 disk");
+        browser.click("a.txt")
+                .click("Share link")
+                .click("Copy link")
+                .awaitText("dialog", "Copied")
+                .audit("files-share");
+
+        try (InputStream link = URI.create(
+                        browser.evaluate("probe.all('[name=link]')[0].value").getAsString())
+                .toURL()
+                .openStream()) {
+            assertThat(link).hasContent("shared");
         }
+        assertThat(browser.evaluate("JSON.stringify([localStorage, sessionStorage, document.cookie, location])")
+                        .getAsString())
+                .doesNotContain(key.secret());
+        assertFirstLoadIsSmall();
+        browser.press("Escape").click("Sign out").awaitElement(".sign-in");
+    }
+
+    /** By now the page has used both fonts. */
+    private void assertFirstLoadIsSmall() {
+        int bytes = browser.evaluate("""
+            performance.getEntries().filter(entry => entry.encodedBodySize && !entry.name.includes('/v1/'))
+                .reduce((sum, entry) => sum + entry.encodedBodySize, 0)""").getAsInt();
+        System.out.println("first load, compressed bytes: " + bytes);
+        assertThat(bytes).isBetween(60_000, 150_000);
+    }
+
+    @Test
+    void aKeyDoesWhatItsRightsAllowAndThePageNamesTheMissingOne() throws Exception {
+        cluster.createBucket("hidden");
+        cluster.createBucket("reports").put("q3.txt", new byte[1]);
+        cluster.createBucket("inbox").put("large.bin", new byte[1]);
+        AccessKeys.Created key = key(Rights.NONE.with(Right.READ, "reports").with(Right.WRITE, "inbox"));
+        Path large = Files.write(home.resolve("large.bin"), new byte[15_000_000]);
+
+        // The Files view must not depend on the status of the cluster.
+        browser.block("*/v1/cluster*")
+                .open(nodes.a().url())
+                .signIn(key.credentials().bearerToken());
+        browser.click("reports")
+                .click("q3.txt")
+                .awaitText(".copies", "Small files are kept")
+                .drop(large);
+        browser.awaitText(
+                ".failed", "Your key may not do this. It lacks the right to write in “reports”: kepler access change");
+        assertThat(browser.text(".buckets ul")).isEqualTo("inbox reports");
+
+        browser.click("Cancel large.bin").click("inbox").awaitText(".empty", "lacks the right to read in “inbox”");
+        browser.drop(large).click("Keep both").awaitText(".uploads", "Safe on 1 disk");
+        assertThat(cluster.bucket("inbox").find("large.bin").orElseThrow().sizeBytes())
+                .isOne();
+        assertThat(cluster.bucket("inbox").find("large (2).bin")).isPresent();
+
+        keys.remove(key.key().id());
+        browser.evaluate("location.hash = '#/files/reports/'");
+        browser.awaitText(".sign-in", "Your key is not valid any more.");
+        browser.signIn(Credentials.root(SECRET).bearerToken())
+                .awaitText("tbody", "q3.txt")
+                .awaitText(".buckets", "hidden");
     }
 }
