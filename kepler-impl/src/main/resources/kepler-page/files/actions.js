@@ -37,7 +37,7 @@ async function filesIn(entries, limit, command) {
     if (files.length > limit) break;
   }
   if (files.length <= limit) return files;
-  throw new Error(`These are more than ${number(limit)} files. Choose fewer${command ? `, or use ${command}` : ''}.`);
+  throw new Error(`These are more than ${number(limit)} files. Choose fewer, or use ${command}.`);
 }
 
 export const remove = reporting('Nothing was deleted.', async entries => {
@@ -103,7 +103,7 @@ function askForFolder(bucket, prefix) {
 export const copyTo = reporting('Copying has stopped.', async (entries, prefix) => {
   const to = await askForFolder(entries[0].bucket, prefix);
   if (!to) return;
-  const files = await filesIn(entries, MAX_FILES);
+  const files = await filesIn(entries, MAX_FILES, 'kepler cp');
   const keys = files.map(file => to.prefix + file.key.slice(prefix.length));
   keys.forEach(checkKey);
   const isSameFolder = to.bucket === entries[0].bucket && to.prefix === prefix;

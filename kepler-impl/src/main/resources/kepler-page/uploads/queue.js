@@ -5,6 +5,7 @@ import { number, plural } from '../ui/format.js';
 import { announce } from '../ui/notices.js';
 import { Store } from '../ui/store.js';
 import { isPhone } from '../ui/visible-rows.js';
+import { totalMeter } from './rate-meter.js';
 import { MAX_BODIES } from './transfer.js';
 import { Upload } from './upload.js';
 
@@ -38,7 +39,8 @@ function redraw() {
   const isAllDone = all.length > 0 && inState('done').length === all.length;
   if (wasBusy && isAllDone) announce('All uploads are done');
   wasBusy = sending.length > 0;
-  sending.forEach(upload => upload.measureRate());
+  sending.forEach(upload => upload.transfer.meter.sample());
+  totalMeter.sample();
   uploads.update({ all });
   redrawing = wasBusy ? setTimeout(redraw, REDRAW_MILLIS) : null;
 }

@@ -3,6 +3,7 @@ import { conditionHeaders, newVersionHeader, pathOf } from '../files/calls.js';
 import { call, request, retry } from '../net/api.js';
 import { limiter } from '../net/waiting.js';
 import { sum } from '../ui/format.js';
+import { RateMeter, totalMeter } from './rate-meter.js';
 import { sha256 } from './sha256.js';
 
 const MAX_PUT_BYTES = 16 * 2 ** 20;
@@ -76,8 +77,7 @@ export class Transfer {
   /** Why the transfer waits, if it does. */
   delay = null;
 
-  /** Bytes sent in this run, with repetitions. */
-  sentBytes = 0;
+  meter = new RateMeter();
 
   constructor(upload) {
     this.#upload = upload;
@@ -152,7 +152,7 @@ export class Transfer {
 
   #put(route, part, options) {
     const send = fetchWithProgress(bytes => {
-      this.sentBytes += bytes - (this.#unconfirmed.get(part) ?? 0);
+      [this.meter, totalMeter].forEach(meter => meter.add(bytes - (this.#unconfirmed.get(part) ?? 0)));
       this.#unconfirmed.set(part, bytes);
       this.delay = null;
     });

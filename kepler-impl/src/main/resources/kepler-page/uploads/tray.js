@@ -8,6 +8,7 @@ import { useStore } from '../ui/store.js';
 import { Icon, IconButton, ProgressBar } from '../ui/widgets.js';
 import { pickFiles } from './picking.js';
 import { clearFinished, uploads } from './queue.js';
+import { totalMeter } from './rate-meter.js';
 import { Receipt } from './receipt.js';
 
 const MAX_LINES = 50;
@@ -15,8 +16,7 @@ const MAX_LINES = 50;
 const shareOf = some => sum(some, upload => upload.doneBytes) / Math.max(1, sum(some, upload => upload.size));
 
 /** The rate and the time left, once they are known. */
-function paceOf(active) {
-  const bytesPerSecond = sum(active, upload => upload.bytesPerSecond);
+function paceOf(active, { bytesPerSecond }) {
   const leftBytes = sum(active, upload => upload.size - upload.doneBytes);
   return bytesPerSecond > 0 ? [rate(bytesPerSecond), `${duration(leftBytes / bytesPerSecond)} left`] : [];
 }
@@ -29,7 +29,7 @@ function sentenceOf(upload) {
   if (!upload.transfer) return 'Waiting';
   if (connection.state.lostAt) return `Waiting for a node at ${progress}`;
   if (upload.transfer.delay) return html`<${Delay} ...${upload.transfer.delay}/>`;
-  return [progress, ...paceOf([upload])].join(', ');
+  return [progress, ...paceOf([upload], upload.transfer.meter)].join(', ');
 }
 
 async function chooseAgain(upload) {
@@ -108,15 +108,16 @@ export function UploadTray() {
   if (all.length === 0) return null;
   const active = all.filter(upload => upload.isActive);
   const unfinished = all.filter(upload => upload.state !== 'done');
+  const recent = all.filter(upload => upload.addedAt >= unfinished[0]?.addedAt);
   return html`
     <section class="uploads ${isUnfolded ? 'open' : ''}" aria-label="Uploads">
       <header>
         <button class="fold" aria-expanded=${isUnfolded} onClick=${() => uploads.update({ isUnfolded: !isUnfolded })}>
           <${Icon} name="fold"/><b>${titleOf(active, unfinished)}</b>
-          <span class="num">${paceOf(active).join(', ')}</span>
+          <span class="num">${active.length > 0 && paceOf(active, totalMeter).join(', ')}</span>
         </button>
         <${ButtonsForAll} ...${{ all, active, unfinished }}/>
-        ${unfinished.length > 0 && html`<${ProgressBar} share=${shareOf(all)} label="All uploads" kind="thin"/>`}
+        ${unfinished.length > 0 && html`<${ProgressBar} share=${shareOf(recent)} label="All uploads" kind="thin"/>`}
       </header>
       ${isUnfolded && html`<${Lines} all=${all}/>`}
     </section>`;

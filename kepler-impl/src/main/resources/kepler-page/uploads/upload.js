@@ -8,7 +8,6 @@ import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './trans
 /** The cluster keeps parts for a week after the last one. */
 const RECORD_LIFE_MILLIS = 7 * 86_400_000;
 const RECORD = 'upload.';
-const RATE_WINDOW_MILLIS = 5000;
 
 /**
  * One file on its way into the cluster.
@@ -35,7 +34,6 @@ export class Upload {
   versionHeader = null;
 
   storedBytes = 0;
-  bytesPerSecond = 0;
 
   /** Set while sending. */
   transfer = null;
@@ -45,7 +43,6 @@ export class Upload {
 
   #onChange;
   #replacing;
-  #samples = [];
 
   /** While the upload is interrupted, `file` has only name, size and date. */
   constructor(file, target, onChange) {
@@ -79,8 +76,7 @@ export class Upload {
     if (this.state === 'removed') return;
     this.transfer?.stop();
     this.transfer = state === 'sending' ? new Transfer(this) : null;
-    this.#samples = [];
-    Object.assign(this, { state, error, bytesPerSecond: 0 });
+    Object.assign(this, { state, error });
     if (error) announce(`${this.name} is not uploaded. ${error.message}`);
     this.#onChange();
   }
@@ -175,12 +171,5 @@ export class Upload {
     const { id, target, file: { name, size, lastModified } } = this;
     this.storedBytes = storedBytes;
     remember(RECORD + id, { id, target, file: { name, size, lastModified }, storedBytes, savedAt: Date.now() });
-  }
-
-  measureRate() {
-    const now = { at: performance.now(), bytes: this.transfer.sentBytes };
-    this.#samples = [...this.#samples.filter(sample => now.at - sample.at < RATE_WINDOW_MILLIS), now];
-    const [oldest] = this.#samples;
-    this.bytesPerSecond = 1000 * (now.bytes - oldest.bytes) / Math.max(1, now.at - oldest.at);
   }
 }

@@ -121,7 +121,7 @@ class PageUploadIT {
         holdBackPartsFrom(PARTS);
         browser.drop(files.toArray(Path[]::new));
         awaitPercent(10);
-        browser.screenshot("files-uploading");
+        browser.awaitText(".fold", "B/s, ").screenshot("files-uploading");
         awaitPercent(40);
 
         nodes.a().kill();
