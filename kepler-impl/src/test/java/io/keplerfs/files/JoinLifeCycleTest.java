@@ -13,8 +13,10 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
@@ -174,6 +176,18 @@ class JoinLifeCycleTest {
                 .toList();
 
         assertThat(audited).containsAll(chunks(content(1))).containsAll(chunks(content(2)));
+    }
+
+    @Test
+    void nothingIsJoinedWhileAMemberCouldNotReadIt() {
+        Piece source = put("a", content(1));
+        cluster.node(3)
+                .rpc
+                .serve(MessageKind.PIN_STORED, (from, head, body, responder) -> responder.fail(Rpc.UNKNOWN_KIND));
+
+        assertThat(cluster.failureOf(join("b", source, source)))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("Update it first");
     }
 
     private void lose(int node, byte[] content) {

@@ -153,7 +153,7 @@ class PartLifeCycleTest {
 
     @Test
     void anAbortWaitsForASlowCommit() {
-        abortDuringPause(Duration.ofSeconds(1));
+        abortDuringPause(PartUploadRecords.LONGEST_COMMIT.dividedBy(2));
     }
 
     private void abortDuringPause(Duration pause) {
