@@ -15,9 +15,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -28,9 +30,13 @@ class CopyFigures {
     private static final long BYTES = Long.getLong("megabytes", 10_000) * 1_000_000;
     private static final int ROUNDS = 9;
 
+    /** The daemons of other tests save the optimising compiler, and so hash slowly. */
+    private static final Map<String, String> FULL_COMPILER = Map.of("_JAVA_OPTIONS", "-XX:TieredStopAtLevel=4");
+
     @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
     void copyAndRename(@TempDir Path home) throws Exception {
-        try (Daemons daemons = Daemons.start(home);
+        try (Daemons daemons = Daemons.start(home, 3, FULL_COMPILER);
                 KeplerCluster cluster = daemons.a().connect()) {
             Bucket bucket = cluster.createBucket("large");
             Files.copy(new SeededStream(1, BYTES), home.resolve("file"));
