@@ -2,7 +2,7 @@
 window.madeUp = (() => {
   const IDLE = {
     kind: 'none', totalBytes: 0, leftBytes: 0, bytesPerSecond: 0, lackingChunks: 0, lastCopyChunks: 0, damagedCopies: 0,
-    capBytesPerSecond: 5e7, paused: false, streams: [], silent: [], checking: [], complete: true,
+    doubtfulChunks: 0, capBytesPerSecond: 5e7, paused: false, streams: [], silent: [], checking: [], complete: true,
   };
   let stream;
   let members = [];

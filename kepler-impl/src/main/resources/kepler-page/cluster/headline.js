@@ -122,11 +122,14 @@ function healing(facts) {
     && say('move', `${cause.label} is gone; its copies are being made anew`, lacking(facts));
 }
 
+/** Whether all nodes say that the data that moves lacks no copy. */
+export const onlyMoves = repair => repair.silent.length + repair.doubtfulChunks + repair.damagedCopies === 0;
+
 function moving({ repair, nodes, cause, copies }) {
   if (repair?.kind !== 'move') return null;
   const mover = nodes.find(member => member.role === 'draining') ?? cause;
   const title = mover ? `${mover.label} is ${mover.owner ? 'taking' : 'handing'} over its share` : 'Data is moving';
-  const isSure = repair.silent.length === 0 && mover?.state === 'alive';
+  const isSure = onlyMoves(repair) && mover?.state === 'alive';
   return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing go on while data moves.`);
 }
 

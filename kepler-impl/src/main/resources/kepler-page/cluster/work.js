@@ -4,7 +4,7 @@ import { bytes, duration, plural, rate } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Icon, ProgressBar } from '../ui/widgets.js';
-import { copiesLeft } from './headline.js';
+import { copiesLeft, onlyMoves } from './headline.js';
 import { copiesOf, isAway } from './state.js';
 
 const LIMITS = [10e6, 50e6, 100e6, 200e6];
@@ -31,7 +31,7 @@ export function Work({ state, work }) {
   const { totalBytes, leftBytes, paused } = work;
   const cost = work.kind === 'repair'
     ? `These files have ${copiesLeft(work, copiesOf(state))} until you go on.`
-    : 'Nothing is missing while this waits.';
+    : `${onlyMoves(work) ? 'Nothing is missing' : 'No copy is made'} while this waits.`;
   return html`
     <section class="work" aria-label="Copying">
       <div class="work-what num">

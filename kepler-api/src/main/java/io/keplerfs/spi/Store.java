@@ -331,8 +331,8 @@ public interface Store extends AutoCloseable {
         /** Totals of all tasks, due or not, for each priority that has any. Reads every task. */
         List<Backlog> backlog();
 
-        /** As {@link #backlog}, without the tasks of one kind. Only people read it, so a store may count them anyway. */
-        default List<Backlog> backlogWithout(String kind) {
+        /** As {@link #backlog}, for the tasks of one kind. Only people read it, so a store may count all tasks. */
+        default List<Backlog> backlogOf(String kind) {
             return backlog();
         }
 

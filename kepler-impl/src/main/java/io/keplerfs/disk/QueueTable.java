@@ -27,7 +27,7 @@ record QueueTable(SqlConnection sql) {
     /** The id of a task that copies a chunk begins with the 32 bytes of the chunk's id. */
     private static final String BACKLOG = """
             SELECT priority, count(*), count(DISTINCT CASE WHEN priority <> 'SMALL' THEN substr(id, 1, 32) END), sum(bytes)
-              FROM replication_queue WHERE kind <> ? GROUP BY priority""";
+              FROM replication_queue WHERE ? IN ('', kind) GROUP BY priority""";
 
     private static final String COPIES_FOR = """
             SELECT count(*) FROM (SELECT 1 FROM replication_queue
@@ -55,10 +55,11 @@ record QueueTable(SqlConnection sql) {
     }
 
     List<Backlog> backlog() {
-        return backlogWithout("");
+        return backlogOf("");
     }
 
-    List<Backlog> backlogWithout(String kind) {
+    /** @param kind empty for all kinds */
+    List<Backlog> backlogOf(String kind) {
         return sql.list(
                 BACKLOG,
                 row -> new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4)),

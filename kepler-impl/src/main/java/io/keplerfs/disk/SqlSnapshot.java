@@ -154,8 +154,8 @@ class SqlSnapshot implements Store.Snapshot {
     }
 
     @Override
-    public final List<Backlog> backlogWithout(String kind) {
-        return tables().queue().backlogWithout(kind);
+    public final List<Backlog> backlogOf(String kind) {
+        return tables().queue().backlogOf(kind);
     }
 
     @Override

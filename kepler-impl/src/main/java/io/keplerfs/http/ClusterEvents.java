@@ -5,7 +5,6 @@ import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.monitor.ClusterSnapshot;
 import io.keplerfs.monitor.EventLog;
-import io.keplerfs.monitor.NodeReport;
 import io.keplerfs.monitor.RepairSummary;
 import io.keplerfs.monitor.TrafficMeter;
 import io.keplerfs.values.NodeId;
@@ -71,7 +70,7 @@ final class ClusterEvents {
         RepairSummary summary = cluster.repair();
         long left = summary.leftBytes();
         // A member that has done its part forgets it. The total must not shrink because of that.
-        totalBytes = left == 0 ? 0 : Math.max(totalBytes, left + summary.sum(NodeReport.Copies::doneBytes));
+        totalBytes = left == 0 ? 0 : Math.max(totalBytes, left + summary.work().doneBytes());
         viewMovedData |= left > 0 && summary.cause().isPresent();
         if (viewMovedData && summary.isComplete()) {
             viewMovedData = false;

@@ -57,7 +57,7 @@ final class MonitorJson {
     }
 
     static JsonObject repair(RepairSummary repair, long totalBytes) {
-        long lacking = repair.sum(NodeReport.Copies::lackingChunks);
+        long lacking = repair.work().lackingChunks();
         long rate = repair.bytesPerSecond();
         JsonObject json = new JsonObject();
         json.addProperty("kind", repair.leftBytes() == 0 ? "none" : lacking > 0 ? "repair" : "move");
@@ -69,8 +69,9 @@ final class MonitorJson {
             json.addProperty("remainingSeconds", repair.leftBytes() / rate);
         }
         json.addProperty("lackingChunks", lacking);
-        json.addProperty("lastCopyChunks", repair.sum(NodeReport.Copies::lastCopyChunks));
-        json.addProperty("damagedCopies", repair.sum(NodeReport.Copies::damagedChunks));
+        json.addProperty("lastCopyChunks", repair.work().lastCopyChunks());
+        json.addProperty("doubtfulChunks", repair.doubtfulChunks());
+        json.addProperty("damagedCopies", repair.damagedCopies());
         json.addProperty("capBytesPerSecond", repair.capBytesPerSecond());
         json.addProperty("paused", repair.isPaused());
         json.add("streams", Json.array(repair.largestFlows(), MonitorJson::flow));

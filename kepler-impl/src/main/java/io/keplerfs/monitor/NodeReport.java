@@ -1,7 +1,9 @@
 package io.keplerfs.monitor;
 
 import com.google.common.collect.ImmutableMap;
+import io.keplerfs.values.Backlog;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -14,8 +16,9 @@ import java.util.Map;
  *
  * <pre>
  * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
- * copies  long checked epoch | long lacking | long last copy | long damaged | bool rebalancing | long done | long left
- *         | long cap | bool paused | list of (node | long bytes per second)
+ * copies  long checked epoch | long damaged | bool rebalancing | queued moves | queued hints | long cap | bool paused
+ *         | list of (node | long bytes per second)
+ * queued  long lacking | long last copy | long done | long left
  * sample  long received | long sent | long slowest | long bytes used | long chunks
  * </pre>
  *
@@ -40,35 +43,29 @@ public record NodeReport(
      * The part of one node in repair. Tasks that only stand by in case another sender fails are not counted.
      *
      * @param checkedEpoch the settled view in which the node has all its copies and owes none, else 0
-     * @param lackingChunks chunks with too few copies that it has to send
-     * @param lastCopyChunks those of them that have one copy left
      * @param damagedChunks needed chunks whose copy on this node is damaged
-     * @param rebalancing whether it sends chunks because the view has changed
-     * @param doneBytes bytes that it has delivered since it last had nothing to copy
-     * @param leftBytes bytes that it has to send at most
+     * @param rebalancing whether it sends or checks chunks because the view has changed
+     * @param moves copies for the new owners of a view
+     * @param hints copies that a put, a get or a repair job has found missing
      * @param capBytesPerSecond its limit for copies
      * @param paused whether an operator has paused its copies
      * @param bytesPerSecondTo measured rate of copies for each receiver
      */
     public record Copies(
             long checkedEpoch,
-            long lackingChunks,
-            long lastCopyChunks,
             long damagedChunks,
             boolean rebalancing,
-            long doneBytes,
-            long leftBytes,
+            Queued moves,
+            Queued hints,
             long capBytesPerSecond,
             boolean paused,
             Map<NodeId, Long> bytesPerSecondTo) {
 
         private void write(WireWriter out) {
-            out.int64(checkedEpoch)
-                    .int64(lackingChunks)
-                    .int64(lastCopyChunks)
-                    .int64(damagedChunks)
-                    .bool(rebalancing);
-            out.int64(doneBytes).int64(leftBytes).int64(capBytesPerSecond).bool(paused);
+            out.int64(checkedEpoch).int64(damagedChunks).bool(rebalancing);
+            moves.write(out);
+            hints.write(out);
+            out.int64(capBytesPerSecond).bool(paused);
             out.list(
                     List.copyOf(bytesPerSecondTo.entrySet()),
                     (writer, rate) -> writer.node(rate.getKey()).int64(rate.getValue()));
@@ -78,14 +75,48 @@ public record NodeReport(
             return new Copies(
                     in.int64(),
                     in.int64(),
-                    in.int64(),
-                    in.int64(),
                     in.bool(),
-                    in.int64(),
-                    in.int64(),
+                    Queued.read(in),
+                    Queued.read(in),
                     in.int64(),
                     in.bool(),
                     ImmutableMap.copyOf(in.list(rate -> Map.entry(rate.node(), rate.int64()))));
+        }
+    }
+
+    /**
+     * Sums of queued copies.
+     *
+     * @param lackingChunks chunks with too few copies
+     * @param lastCopyChunks those of them that have one copy left
+     * @param doneBytes bytes that were delivered since the queue last had no copies
+     * @param leftBytes bytes to send at most
+     */
+    public record Queued(long lackingChunks, long lastCopyChunks, long doneBytes, long leftBytes) {
+        public static final Queued NONE = new Queued(0, 0, 0, 0);
+
+        public static Queued of(List<Backlog> backlog, long doneBytes) {
+            List<Backlog> urgent = backlog.stream()
+                    .filter(tasks -> tasks.priority() == Priority.ONE_COPY_LEFT)
+                    .toList();
+            return new Queued(
+                    Backlog.shortChunks(backlog), Backlog.shortChunks(urgent), doneBytes, Backlog.bytes(backlog));
+        }
+
+        Queued plus(Queued other) {
+            return new Queued(
+                    lackingChunks + other.lackingChunks,
+                    lastCopyChunks + other.lastCopyChunks,
+                    doneBytes + other.doneBytes,
+                    leftBytes + other.leftBytes);
+        }
+
+        private void write(WireWriter out) {
+            out.int64(lackingChunks).int64(lastCopyChunks).int64(doneBytes).int64(leftBytes);
+        }
+
+        private static Queued read(WireReader in) {
+            return new Queued(in.int64(), in.int64(), in.int64(), in.int64());
         }
     }
 

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -33,11 +33,7 @@ public record RepairSummary(
 
     /** Whether every member has answered for this very view that it has all its copies and owes none. */
     public boolean isComplete() {
-        return settledEpoch > 0
-                && silent.isEmpty()
-                && checking().isEmpty()
-                && leftBytes() == 0
-                && sum(NodeReport.Copies::damagedChunks) == 0;
+        return settledEpoch > 0 && silent.isEmpty() && checking().isEmpty() && leftBytes() == 0 && damagedCopies() == 0;
     }
 
     /** Members that answer, but cannot say yet that nothing is missing. */
@@ -49,12 +45,32 @@ public record RepairSummary(
                 .toList();
     }
 
-    public long sum(ToLongFunction<NodeReport.Copies> figure) {
-        return answers.values().stream().mapToLong(figure).sum();
+    public long damagedCopies() {
+        return answers.values().stream()
+                .mapToLong(NodeReport.Copies::damagedChunks)
+                .sum();
+    }
+
+    /**
+     * The copies to show. While a view moves data, most hints repeat a move: whoever notices that a new owner lacks a
+     * chunk gives one, without knowing that the old owner still has it. So hints count only after the moves.
+     */
+    public NodeReport.Queued work() {
+        NodeReport.Queued moves = sum(NodeReport.Copies::moves);
+        return moves.leftBytes() > 0 ? moves : sum(NodeReport.Copies::hints);
+    }
+
+    /** Chunks that may lack a copy and are not counted in {@link #work}. */
+    public long doubtfulChunks() {
+        return sum(copies -> copies.moves().plus(copies.hints())).lackingChunks() - work().lackingChunks();
+    }
+
+    private NodeReport.Queued sum(Function<NodeReport.Copies, NodeReport.Queued> part) {
+        return answers.values().stream().map(part).reduce(NodeReport.Queued.NONE, NodeReport.Queued::plus);
     }
 
     public long leftBytes() {
-        return sum(NodeReport.Copies::leftBytes);
+        return work().leftBytes();
     }
 
     public long bytesPerSecond() {

@@ -6,9 +6,7 @@ import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.values.Backlog;
-import io.keplerfs.values.Priority;
 import io.keplerfs.view.View;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +19,10 @@ public final class CopyReporter {
     private final ReplicationQueue queue;
     private final Bandwidth bandwidth;
     private final RedundancyCheck redundancy;
-    private @Nullable CompletableFuture<List<Backlog>> backlog;
+    private @Nullable CompletableFuture<Sums> sums;
     private long nextReadNanos;
+
+    private record Sums(NodeReport.Queued moves, NodeReport.Queued hints) {}
 
     private record Findings(long checkedEpoch, long damagedChunks, boolean rebalancing) {}
 
@@ -35,29 +35,19 @@ public final class CopyReporter {
 
     /** The sums of a long queue can be some seconds old. Whether anything is missing is always fresh. */
     public CompletableFuture<NodeReport.Copies> report() {
-        long doneBytes = queue.owedBytesDone();
         long cap = bandwidth.bytesPerSecond();
         return findings()
                 .thenCombine(
-                        backlog(),
-                        (found, owed) -> new NodeReport.Copies(
+                        sums(),
+                        (found, queued) -> new NodeReport.Copies(
                                 found.checkedEpoch(),
-                                Backlog.shortChunks(owed),
-                                lastCopyChunks(owed),
                                 found.damagedChunks(),
                                 found.rebalancing(),
-                                doneBytes,
-                                Backlog.bytes(owed),
+                                queued.moves(),
+                                queued.hints(),
                                 cap,
                                 queue.copiesPaused(),
                                 node.handoff().bytesPerSecond()));
-    }
-
-    private static long lastCopyChunks(List<Backlog> owed) {
-        return owed.stream()
-                .filter(tasks -> tasks.priority() == Priority.ONE_COPY_LEFT)
-                .mapToLong(Backlog::chunks)
-                .sum();
     }
 
     private CompletableFuture<Findings> findings() {
@@ -72,17 +62,22 @@ public final class CopyReporter {
                 }));
     }
 
-    private CompletableFuture<List<Backlog>> backlog() {
+    private CompletableFuture<Sums> sums() {
         if (Backlog.copies(queue.backlog()) == 0) {
-            return CompletableFuture.completedFuture(List.of());
+            return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE));
         }
         Loop loop = node.loop();
         long began = loop.nanoTime();
-        if (backlog == null || (backlog.isDone() && began - nextReadNanos >= 0)) {
-            backlog = loop.onLoop(node.store().read(ChunkHandoff::backlogWithoutSpares))
+        if (sums == null || (sums.isDone() && began - nextReadNanos >= 0)) {
+            sums = loop.onLoop(queued(ChunkHandoff.MOVE).thenCombine(queued(ChunkHandoff.CHUNK), Sums::new))
                     .whenComplete(
                             (read, failure) -> nextReadNanos = began + PAUSE_PER_READ * (loop.nanoTime() - began));
         }
-        return backlog;
+        return sums;
+    }
+
+    private CompletableFuture<NodeReport.Queued> queued(String kind) {
+        long doneBytes = queue.bytesDoneInRound(kind);
+        return node.store().read(tables -> NodeReport.Queued.of(tables.backlogOf(kind), doneBytes));
     }
 }

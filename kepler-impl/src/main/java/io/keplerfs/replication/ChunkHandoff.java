@@ -8,7 +8,6 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
-import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
@@ -36,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class ChunkHandoff {
-    private static final String CHUNK = "chunk";
-    private static final String MOVE = "move";
+    public static final String CHUNK = "chunk";
+    public static final String MOVE = "move";
     private static final String SPARE = "spare";
     private static final String UNPIN = "unpin";
 
@@ -140,11 +139,6 @@ public final class ChunkHandoff {
     /** Whether tasks of {@link #rebalanceHints} are queued. */
     public static boolean isRebalancing(Store.Snapshot tables) {
         return tables.isQueued(MOVE) || tables.isQueued(SPARE);
-    }
-
-    /** Every old owner queues a chunk for a new one. Without the spare tasks, a sum over all nodes has it once. */
-    public static List<Backlog> backlogWithoutSpares(Store.Snapshot tables) {
-        return tables.backlogWithout(SPARE);
     }
 
     /** The rate at which each node has got copies from this one in the last seconds. */

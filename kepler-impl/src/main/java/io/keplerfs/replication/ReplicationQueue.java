@@ -119,7 +119,7 @@ public final class ReplicationQueue {
     private long nextBacklogNanos;
     private long copiesDone;
     private long bytesDone;
-    private long owedBytesDone;
+    private final Map<String, Long> bytesDoneByKind = new HashMap<>();
 
     /** Runs the tasks of one kind. */
     @FunctionalInterface
@@ -249,9 +249,9 @@ public final class ReplicationQueue {
         return bytesDone;
     }
 
-    /** As {@link #bytesDone}, but without optional tasks, and only since the queue last had no copies. */
-    public long owedBytesDone() {
-        return owedBytesDone;
+    /** Bytes of the copies of one kind that were done since the queue last had no copies. */
+    public long bytesDoneInRound(String kind) {
+        return bytesDoneByKind.getOrDefault(kind, 0L);
     }
 
     /** Starts no copy until {@link #resumeCopies}. Small tasks go on, because clients wait for them. */
@@ -334,7 +334,7 @@ public final class ReplicationQueue {
     /** Runs beside the deliveries, because they must not wait for it. */
     private void updateBacklog() {
         if (Backlog.copies(backlog) == 0) {
-            owedBytesDone = 0;
+            bytesDoneByKind.clear();
         }
         if (waiting == 0) {
             backlog = List.of();
@@ -493,7 +493,7 @@ public final class ReplicationQueue {
             failing.remove(target);
             copiesDone++;
             bytesDone += task.bytes();
-            owedBytesDone += optional.contains(task.kind()) ? 0 : task.bytes();
+            bytesDoneByKind.merge(task.kind(), task.bytes(), Long::sum);
         } else {
             failing.add(target);
         }

@@ -45,11 +45,29 @@ class MonitorTest {
         assertThat(NodeReport.read(new WireReader(report.toBuffer()))).isEqualTo(report);
     }
 
+    @Test
+    void hintsThatMayRepeatAMoveAreDoubtsAndNoFurtherWork() {
+        NodeReport.Queued moves = new NodeReport.Queued(0, 0, 10, 90);
+        NodeReport.Copies answer =
+                new NodeReport.Copies(0, 0, true, moves, new NodeReport.Queued(8, 0, 0, 80), 50, false, Map.of());
+        RepairSummary summary = new RepairSummary(7, Map.of(NODE, answer), List.of(), Optional.empty());
+        assertThat(summary.work()).isEqualTo(moves);
+        assertThat(summary.doubtfulChunks()).isEqualTo(8);
+    }
+
     private static boolean isComplete(long epoch, NodeReport.Copies answer, List<NodeId> silent) {
         return new RepairSummary(epoch, Map.of(NODE, answer), silent, Optional.empty()).isComplete();
     }
 
     private static NodeReport.Copies copies(long checkedEpoch, long damaged) {
-        return new NodeReport.Copies(checkedEpoch, 0, 0, damaged, false, 4, 0, 50, true, Map.of(NODE, 6L));
+        return new NodeReport.Copies(
+                checkedEpoch,
+                damaged,
+                false,
+                new NodeReport.Queued(0, 0, 4, 0),
+                NodeReport.Queued.NONE,
+                50,
+                true,
+                Map.of(NODE, 6L));
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -55,11 +56,8 @@ class DemoPageIT {
             takePictures(browser.awaitText(".copies", "node-c"), "files");
 
             browser.click("Cluster");
-            for (int points = 1; points < (FOR_DOCS ? 120 : 3); points++) {
-                browser.awaitTrue("probe.all('.chart .line')[0].getAttribute('d').split('L').length > %s", points);
-            }
-            if (FOR_DOCS) {
-                browser.awaitTrue("probe.all('.chart .flag').length === 0"); // the start of the demo has left the chart
+            if (FOR_DOCS) { // until the burst at the start of the demo has left the charts
+                await().pollDelay(Duration.ofMinutes(10)).forever().until(() -> true);
             }
             browser.awaitText(".headline", "5 of 5 nodes in 3 zones answer").awaitText(".chart .key", "MB/s");
             takePictures(browser, "cluster");

@@ -21,6 +21,7 @@ class LargeClusterPageIT {
             List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'whole-zone'})", "A whole zone is away"),
             List.of("madeUp.work('repair'); madeUp.repair({lastCopyChunks: 1})", "still have too few copies"),
             List.of("madeUp.member(4, {role: 'draining', owner: false}); madeUp.work('move')", "is handing over"),
+            List.of("madeUp.work('move', 'n6'); madeUp.repair({doubtfulChunks: 1})", "its share Reading and writing"),
             List.of("madeUp.member(2, {role: 'gone', owner: false})", "node-002 is not in the cluster"),
             List.of("madeUp.send('health', {writableShare: 0.9, reason: 'no room'})", "cannot be written"),
             List.of("""
