@@ -93,7 +93,7 @@ class PageAccessIT {
         browser.press("Escape").click("Sign out").awaitElement(".sign-in");
     }
 
-    /** By now the page has used both fonts. */
+    /** Adds up the compressed bodies of the document and of all assets. */
     private void assertFirstLoadIsSmall() {
         int bytes = browser.evaluate("""
             performance.getEntries().filter(entry => entry.encodedBodySize && !entry.name.includes('/v1/'))

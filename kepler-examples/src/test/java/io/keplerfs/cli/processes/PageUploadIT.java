@@ -61,7 +61,7 @@ class PageUploadIT {
                 sentParts.remove(event.get("requestId"));
             }
         });
-        browser.open(nodes.a().url()).awaitText(".via", "node-a");
+        browser.open(nodes.a().url()).awaitText(".via", "node-a").evaluate("probe.drawn()");
     }
 
     @AfterEach
