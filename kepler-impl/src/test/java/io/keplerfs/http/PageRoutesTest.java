@@ -40,12 +40,13 @@ class PageRoutesTest {
 
     @Test
     void onlyAPageFromTheAddressOfAMemberLearnsTheOthers() throws Exception {
-        try (RealGateways cluster = RealGateways.withSecret(2);
+        try (RealGateways cluster = RealGateways.withSecret(3);
                 GatewayFixture http = new GatewayFixture()) {
             Request.Builder page = new Request.Builder().url(cluster.url(0)).header("Accept", "text/html");
 
             assertThat(http.send(page).header("Content-Security-Policy"))
-                    .contains("connect-src 'self' " + cluster.url(1) + ";");
+                    .contains(cluster.url(1), cluster.url(2))
+                    .doesNotContain(cluster.url(0));
             Answer throughProxy = http.send(page.header("Host", "files.example"));
             assertThat(throughProxy.text() + throughProxy.headers()).doesNotContain("127.0.0.1");
         }
