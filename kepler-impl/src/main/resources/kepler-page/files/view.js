@@ -1,6 +1,6 @@
 // The Files view: the buckets, and the open folder of one of them.
 import { useEffect } from 'preact/hooks';
-import { folderHref, route } from '../shell/route.js';
+import { folderHref, redirect, route } from '../shell/route.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { useStore } from '../ui/store.js';
@@ -18,7 +18,7 @@ export function FilesView() {
     loadBuckets().catch(report);
   }, [place.bucket]);
   useEffect(() => {
-    if (!isNamed && bucket && route.state === place && place.view === 'files') location.replace(folderHref(bucket));
+    if (!isNamed && bucket) redirect(place, folderHref(bucket));
   }, [place, bucket]);
   if (!bucket) return html`<main class="files bare" id="main" tabindex="-1">${names && html`<${FirstBucket}/>`}</main>`;
   return html`

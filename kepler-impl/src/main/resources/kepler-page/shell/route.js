@@ -23,4 +23,10 @@ export const folderHref = (bucket, prefix = '') =>
 
 export const openFolder = (bucket, prefix) => location.assign(folderHref(bucket, prefix));
 
+/** Corrects an address, unless the user has left it. The event of such a move comes later. */
+export function redirect(from, href) {
+  const { view, bucket } = parse(location.hash);
+  if (view === 'files' && bucket === from.bucket) location.replace(href);
+}
+
 addEventListener('hashchange', () => route.update(parse(location.hash)));
