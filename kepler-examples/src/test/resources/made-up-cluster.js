@@ -39,7 +39,7 @@ window.madeUp = (() => {
 
   setInterval(() => members.length > 0 && sendTraffic(false), 5000);
   setInterval(() => repair.leftBytes > 0
-    && sendRepair({ leftBytes: repair.leftBytes - 2e9, lackingChunks: Math.floor(repair.lackingChunks * 0.999) }), 1000);
+    && sendRepair({ leftBytes: repair.leftBytes - 2e9, lackingChunks: repair.lackingChunks - 640 }), 1000);
 
   return {
     send,

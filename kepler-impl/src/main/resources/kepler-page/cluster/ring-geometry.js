@@ -52,7 +52,7 @@ export function layOut(members, shareOf) {
 
 /** A curve between two angles that takes the shorter way round the text in the middle. */
 export function orbit(from, to, { inner, isSmall }) {
-  const radius = inner - (isSmall ? 24 : 43);
+  const radius = inner - (isSmall ? 33 : 43);
   const turn = ((to - from + 1.5 * TURN) % TURN) - Math.PI;
   const chordRadius = radius * Math.cos(turn / 2);
   const lowest = Math.min(radius - 4, Math.max(chordRadius * 0.8, isSmall ? 54 : 80));

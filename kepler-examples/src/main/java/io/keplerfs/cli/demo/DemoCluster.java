@@ -19,10 +19,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the nodes of the demo in three zones. Only node-c has its own process, which the demo kills. */
+/** Runs the nodes of the demo in three zones. All but node-a and node-b have their own process, so that they can be killed. */
 final class DemoCluster implements AutoCloseable {
     private static final String CHILD_HEAP = "256m";
     private static final int FIRST_NODES = 3;
@@ -32,8 +31,9 @@ final class DemoCluster implements AutoCloseable {
     private final Output output;
     private final KeplerNode nodeA;
     private final KeplerNode nodeB;
-    private final List<KeplerNode> laterNodes = new ArrayList<>();
-    private final Map<String, String> settingsC = new LinkedHashMap<>();
+    private final List<NodeProcess> laterNodes = new ArrayList<>();
+    private final List<String> laterUrls = new ArrayList<>();
+    private final Map<String, String> settingsC;
     private final KeplerCluster clientC;
     private @Nullable NodeProcess processC;
     private boolean closed;
@@ -45,15 +45,8 @@ final class DemoCluster implements AutoCloseable {
         this.output = output;
         this.nodeA = startHere("node-a", "hall-1");
         try {
-            String seed = "127.0.0.1:" + nodeA.address().gossipPort();
-            this.nodeB = startHere("node-b", "hall-2", seed);
-            settingsC.put("ZONE", "hall-3");
-            settingsC.put("NODE_ID", "node-c");
-            settingsC.put("DATA_DIR", directory.resolve("node-c").toString());
-            settingsC.put("SEEDS", seed);
-            for (String port : List.of("HTTP_PORT", "GOSSIP_PORT", "TRANSFER_PORT")) {
-                settingsC.put(port, Integer.toString(FreePorts.next()));
-            }
+            this.nodeB = startHere("node-b", "hall-2", seed());
+            this.settingsC = settings("node-c", "hall-3");
             this.clientC = environment.connector().connect(urlC());
         } catch (IOException | RuntimeException failure) {
             nodeA.close();
@@ -70,13 +63,27 @@ final class DemoCluster implements AutoCloseable {
                         .build());
     }
 
-    /** Starts node-d and node-e, and returns the addresses of all five gateways. */
-    synchronized List<String> grow() throws IOException {
+    private String seed() {
+        return "127.0.0.1:" + nodeA.address().gossipPort();
+    }
+
+    private Map<String, String> settings(String label, String zone) throws IOException {
+        Map<String, String> settings = new LinkedHashMap<>(Map.of("NODE_ID", label, "ZONE", zone, "SEEDS", seed()));
+        settings.put("DATA_DIR", directory.resolve(label).toString());
+        for (String port : List.of("HTTP_PORT", "GOSSIP_PORT", "TRANSFER_PORT")) {
+            settings.put(port, Integer.toString(FreePorts.next()));
+        }
+        return settings;
+    }
+
+    /** Starts one more node, and returns the id of its process. */
+    synchronized long add(String label, String zone) throws IOException {
         requireOpen();
-        String seed = "127.0.0.1:" + nodeA.address().gossipPort();
-        laterNodes.add(startHere("node-d", "hall-1", seed));
-        laterNodes.add(startHere("node-e", "hall-2", seed));
-        return urls();
+        Map<String, String> settings = settings(label, zone);
+        NodeProcess started = NodeProcess.start(settings, CHILD_HEAP, directory.resolve(label + ".log"));
+        laterNodes.add(started);
+        laterUrls.add("http://127.0.0.1:" + settings.get("HTTP_PORT"));
+        return started.pid();
     }
 
     /** Waits until the later nodes own data. Their chunks may still be on the way, which is worth seeing. */
@@ -86,10 +93,6 @@ final class DemoCluster implements AutoCloseable {
             long owners = status.members().stream().filter(Member::owner).count();
             return owners == FIRST_NODES + laterNodes.size() && status.settled() ? "" : owners + " owners so far";
         });
-    }
-
-    long pidC() {
-        return Objects.requireNonNull(processC).pid();
     }
 
     KeplerCluster a() {
@@ -114,7 +117,7 @@ final class DemoCluster implements AutoCloseable {
         nodeA.httpUri().map(URI::toString).ifPresent(urls::add);
         nodeB.httpUri().map(URI::toString).ifPresent(urls::add);
         urls.add(urlC());
-        laterNodes.forEach(node -> node.httpUri().map(URI::toString).ifPresent(urls::add));
+        urls.addAll(laterUrls);
         return urls;
     }
 
@@ -188,7 +191,7 @@ final class DemoCluster implements AutoCloseable {
         if (processC != null) {
             processC.close();
         }
-        laterNodes.forEach(KeplerNode::close);
+        laterNodes.forEach(NodeProcess::close);
         nodeB.close();
         nodeA.close();
     }

@@ -116,14 +116,16 @@ public final class DemoCommand implements Callable<Integer> {
     /** Runs until the process is stopped. */
     private void stayOpen(DemoCluster cluster, Output output) throws IOException, InterruptedException {
         output.note("Starting two more nodes, and storing files to look at");
-        List<String> urls = cluster.grow();
+        long processD = cluster.add("node-d", "hall-1");
+        cluster.add("node-e", "hall-2");
+        List<String> urls = cluster.urls();
         cluster.awaitOwners(GROWTH_TIMEOUT);
         try (Observatory observatory = new Observatory(
                 urls.stream().map(environment.connector()::connect).toList())) {
             observatory.startTraffic(TRAFFIC_PAUSE);
             output.note("The cluster is running until Ctrl-C: " + String.join("  ", urls));
             output.note("Try: kepler ls demo --url " + cluster.urlC());
-            output.note("See node-c die: kill -9 " + cluster.pidC());
+            output.note("See node-d die: kill -9 " + processD);
             output.note("Open the page: " + urls.get(1) + "/#/cluster");
             new CountDownLatch(1).await();
         }

@@ -56,10 +56,13 @@ class DemoPageIT {
             takePictures(browser.awaitText(".copies", "node-c"), "files");
 
             browser.click("Cluster");
+            browser.awaitText(".chart .key", "MB/s");
+            // This question saves the test the 40 s for which spare senders wait.
+            browser.evaluate("fetch('/v1/cluster/view').then(answer => answer.text())");
             if (FOR_DOCS) { // until the burst at the start of the demo has left the charts
-                await().pollDelay(Duration.ofMinutes(10)).forever().until(() -> true);
+                await().pollDelay(Duration.ofSeconds(630)).forever().until(() -> true);
             }
-            browser.awaitText(".headline", "5 of 5 nodes in 3 zones answer").awaitText(".chart .key", "MB/s");
+            browser.awaitText(".headline", "5 of 5 nodes in 3 zones answer");
             takePictures(browser, "cluster");
         } finally {
             demo.descendants().forEach(ProcessHandle::destroyForcibly);
