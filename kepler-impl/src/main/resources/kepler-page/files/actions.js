@@ -107,6 +107,9 @@ export const copyTo = reporting('Copying has stopped.', async (entries, prefix) 
   const keys = files.map(file => to.prefix + file.key.slice(prefix.length));
   keys.forEach(checkKey);
   const isSameFolder = to.bucket === entries[0].bucket && to.prefix === prefix;
+  const sources = new Set(to.bucket === entries[0].bucket && !isSameFolder ? files.map(file => file.key) : []);
+  const overlap = keys.find(key => sources.has(key));
+  if (overlap) throw new Error(`A copy would land on ${visible(overlap)}, which you have chosen. Pick another folder.`);
   const targets = isSameFolder ? [] : await chooseTargets(to.bucket, keys);
   const where = visible(`${to.bucket}/${to.prefix}`);
   let copied = 0;

@@ -34,11 +34,11 @@ export function deleteSoon(entries) {
 
 export const isBeingDeleted = entry => deletions.state.hidden.has(idOf(entry));
 
-function takeUndoable() {
+function takeUndoable(isWanted = () => true) {
   const { undoable } = deletions.state;
-  clearTimeout(timer);
-  deletions.update({ undoable: [] });
-  return undoable;
+  deletions.update({ undoable: undoable.filter(entry => !isWanted(entry)) });
+  if (deletions.state.undoable.length === 0) clearTimeout(timer);
+  return undoable.filter(isWanted);
 }
 
 function stopHiding(entries) {
@@ -49,9 +49,9 @@ function stopHiding(entries) {
 
 export const undo = () => stopHiding(takeUndoable());
 
-/** Ends the time for Undo. Completes when all deletions have ended. */
-export function deleteNow() {
-  const entries = takeUndoable();
+/** Ends the time for Undo, by default for all entries. Completes when the deletions so far have ended. */
+export function deleteNow(isWanted) {
+  const entries = takeUndoable(isWanted);
   filesOf(entries).forEach(file => unsent.add(file));
   running = running.then(() => deleteAll(entries));
   return running;

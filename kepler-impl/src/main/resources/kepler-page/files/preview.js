@@ -22,6 +22,7 @@ const KINDS = [
 ];
 
 function kindOf({ key, contentType }) {
+  if (/;.*,.*\//.test(contentType)) return undefined; // Of several types, a browser would take the last.
   const type = contentType.split(';')[0].trim().toLowerCase();
   const isUntyped = type === 'application/octet-stream';
   return KINDS.find(([, types, endings]) => (isUntyped ? endings?.test(key) : types.test(type)))?.[0];

@@ -27,7 +27,7 @@ async function findExisting(bucket, keys) {
   const wanted = new Set(keys);
   const existing = found.filter(file => wanted.has(file?.key));
   if (!existing.some(isBeingDeleted)) return new Map(existing.map(file => [file.key, file]));
-  await deleteNow();
+  await deleteNow(entry => entry.bucket === bucket && wanted.has(entry.key));
   return findExisting(bucket, keys);
 }
 

@@ -26,6 +26,9 @@ function unauthorized({ detail }) {
     : 'Your key is not valid any more. Sign in again.';
 }
 
+/** The node cannot tell whether a write has happened, because a later one has replaced it. Asking again never helps. */
+const OVERTAKEN = /an earlier attempt may have (been accepted and overwritten|written version)/;
+
 const asSentence = text => text.replace(/^./, first => first.toUpperCase()).replace(/[^.]$/, '$&.');
 
 /** A failed call. `kind` is the end of the problem's type, or "unreachable". `detail` has the node's own words. */
@@ -42,6 +45,9 @@ export class Problem extends Error {
     const { status, headers } = response;
     if (headers.get('Content-Type')?.startsWith('application/problem+json')) {
       const body = await response.json();
+      if (status === 504 && OVERTAKEN.test(body.detail)) {
+        return Object.assign(new Problem('precondition-failed', body), { wasOvertaken: true });
+      }
       return new Problem(body.type.split(':').pop(), body, Number(headers.get('Retry-After')) * 1000 || 0);
     }
     const detail = `A proxy answered with status ${status}. Ask whoever runs it`;

@@ -99,6 +99,7 @@ export class Upload {
       // "Replace" is about the version that is there while the user is asked, and about no later one.
       this.#replacing = await replacingCondition(this.target);
       this.versionHeader = null;
+      if (error.wasOvertaken) this.#dropParts(); // An upload writes its file once at most.
       this.#become('conflict', error);
       refresh();
     } else if (error instanceof FileChangedError) {

@@ -202,6 +202,34 @@ class PageFilesIT {
     }
 
     @Test
+    void reusingADeletedNameLeavesUndoForTheOthers() throws Exception {
+        openWith("a", "b").evaluate("probe.holdTimers(8000)");
+        browser.click("Choose a").click("Choose b").click("Delete").awaitText(".undo", "2 files deleted");
+        browser.drop(local("a", "new")).awaitText(".undo", "1 file deleted").click("Undo");
+        awaitFiles("a=new", "b=b");
+    }
+
+    /** The node answers each repetition of the put with 504, because it cannot tell what became of it. */
+    @Test
+    void aPutThatWasOverwrittenBeforeItsAnswerCameAsksTheUser() throws Exception {
+        Map<String, ?> lost = Map.of("type", "urn:keplerfs:problem:indeterminate", "detail", "planted");
+        browser.devTools.on("Fetch.requestPaused", request -> answer(request, 504, lost));
+        browser.devTools.call(
+                "Fetch.enable",
+                Map.of("patterns", List.of(Map.of("urlPattern", "*/v1/files/*/a.txt", "requestStage", "Response"))));
+        openWith()
+                .drop(local("a.txt", "first"))
+                .awaitText(".sending", "Asking again")
+                .click("Pause a.txt");
+        bucket.put("a.txt", "second".getBytes(UTF_8));
+        browser.devTools.call("Fetch.disable", Map.of());
+
+        browser.click("Go on with a.txt").click("Keep both");
+
+        awaitFiles("a.txt=second", "a (2).txt=first");
+    }
+
+    @Test
     void aDroppedFolderAsksAboutEachTakenName() throws Exception {
         local("night/a.txt", "A");
         local("night/b.txt", "B");
@@ -279,6 +307,17 @@ class PageFilesIT {
                 .click("Copy");
         awaitFiles(
                 "b (2)=newest", "b=newer", "b (3)=newer", "folder/c=folder/c", "old/b=newer", "old/folder/c=folder/c");
+    }
+
+    @Test
+    void aCopyNeverReplacesOneOfItsOwnSources() throws Exception {
+        openWith("a", "old/a")
+                .click("Choose a")
+                .click("Choose old")
+                .click("Copy to…")
+                .fill("dialog input", "old");
+        browser.click("Copy").awaitText(".banner", "A copy would land on old/a");
+        awaitFiles("a=a", "old/a=old/a");
     }
 
     @Test
@@ -365,12 +404,14 @@ class PageFilesIT {
                 "plot.svg",
                 "image/svg+xml",
                 "<svg xmlns='http://www.w3.org/2000/svg' width='7' height='7' onload='alert(1)'/>".getBytes(UTF_8));
+        put("false.pdf", "application/pdf;x=1,text/html", new byte[1]);
         put("long.txt", "text/plain", "x".repeat(100_000).getBytes(UTF_8));
         put("second.wav", "audio/wav", secondOfSilence());
         openWith("darks/1", "flats/1", "a-very-long-name".repeat(12));
 
         browser.click("page.html").awaitText("pre", "<script>");
         browser.awaitText(".copies", "Small files are kept with their name, on node-a, node-b and node-c.");
+        browser.click("false.pdf").awaitText(".preview", "No preview for this type.");
         browser.click("plot.svg").awaitTrue("document.images[0]?.naturalWidth === 7");
         browser.click("long.txt")
                 .awaitTrue("probe.text('pre').length === 64000")
