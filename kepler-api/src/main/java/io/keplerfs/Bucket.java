@@ -42,6 +42,9 @@ public interface Bucket {
     /** The largest file that {@link #get(String)} returns: 64 MiB. */
     int MAX_GET_BYTES = 64 << 20;
 
+    /** The most pieces of one {@link #join}. A {@link PartUpload} takes more. */
+    int MAX_PIECES = 1000;
+
     /** The name of the bucket. */
     String name();
 
@@ -131,7 +134,7 @@ public interface Bucket {
      *
      * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others.
      *
-     * @param pieces 1 to {@value PartUpload#MAX_PARTS} pieces of any buckets
+     * @param pieces 1 to {@value #MAX_PIECES} pieces of any buckets
      * @throws NotFoundException if a source does not exist, or has another version than its piece names
      * @throws InvalidRequestException if a range does not lie within its file, or for {@link Durability#FAST}
      */

@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -26,6 +28,7 @@ final class PartSender {
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     private final Path source;
+    private final BasicFileAttributes before;
     private final PartLayout layout;
     private final PutOptions options;
     private final Map<Integer, PartChoice> stored = new TreeMap<>();
@@ -37,9 +40,10 @@ final class PartSender {
 
     PartSender(Path source, PutOptions options) throws IOException {
         this.source = source;
-        this.layout = new PartLayout(Files.size(source));
+        this.before = Files.readAttributes(source, BasicFileAttributes.class);
+        this.layout = new PartLayout(before.size());
         this.options = options;
-        if (!Files.isRegularFile(source)) {
+        if (!before.isRegularFile()) {
             throw new FileSystemException(source.toString(), null, "only a regular file can be sent in parts");
         }
     }
@@ -84,6 +88,7 @@ final class PartSender {
         present.forEach(this::note);
         try {
             sendMissing(upload);
+            requireUnchanged();
             return complete(upload);
         } catch (IOException | RuntimeException failure) {
             for (Transfer transfer : running) {
@@ -106,6 +111,19 @@ final class PartSender {
             }
         }
         tellProgress();
+    }
+
+    /** Each part opens the file anew. So a file that was changed or replaced would be stored as a mix of two contents. */
+    private void requireUnchanged() throws IOException {
+        BasicFileAttributes now = Files.readAttributes(source, BasicFileAttributes.class);
+        if (now.size() != before.size()
+                || !now.lastModifiedTime().equals(before.lastModifiedTime())
+                || !Objects.equals(now.fileKey(), before.fileKey())) {
+            throw new FileSystemException(
+                    source.toString(),
+                    null,
+                    "the file changed while it was sent. Put it again. Send a file that keeps growing as a stream");
+        }
     }
 
     private Transfer start(PartUpload upload, int part) throws IOException {

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * {@link Durability#FAST} is refused. Thread-safe.
  */
 public interface PartUpload {
-    /** The highest number of a part, and the most pieces of a join. */
+    /** The highest number of a part. */
     int MAX_PARTS = 10_000;
 
     /** 32 hexadecimal digits. With them and the key, {@link PartUploads#get} finds the upload again in any process. */
@@ -72,7 +72,8 @@ public interface PartUpload {
     CompletableFuture<List<PartInfo>> partsAsync();
 
     /**
-     * Makes the file out of all parts, whose numbers must begin at 1 and have no gap. No byte is copied. The file is written once at
+     * Makes the file out of all parts, whose numbers must begin at 1 and have no gap. No byte is copied. A part that is sent during this call may be
+     * left out. The file is written once at
      * most: for two days, a repeated call returns the same version. The upload stays open if the call is refused.
      *
      * @param options a condition or fencing token replaces that of the beginning. Content type and metadata do not count
@@ -116,7 +117,8 @@ public interface PartUpload {
      * Sends a local file as the parts of its {@link PartLayout}, three at a time, and completes the upload. Blocks until then. A
      * step that finds the cluster unavailable is repeated for as long as the timeout of the options.
      *
-     * <p>If the cluster stays unavailable, {@link PartUploads#resume} can go on later. Other failures abort the upload.
+     * <p>If the cluster stays unavailable, {@link PartUploads#resume} can go on later. Other failures abort the upload, and
+     * so does a local file that changes meanwhile.
      */
     default FileInfo completeFrom(Path source, PutOptions options) throws IOException {
         return new PartSender(source, options).send(this, List.of());

@@ -42,7 +42,8 @@ public interface PartUploads {
 
     /**
      * Writes a copy of a local file, and goes on with an unfinished upload of it if there is one. That is an upload with the same key,
-     * size, content type and metadata, whose parts all have the SHA-256 of the local bytes. Sends as {@link PartUpload#completeFrom} does.
+     * size, content type and metadata, whose parts all have the SHA-256 of the local bytes. That upload keeps its condition unless the options have
+     * another. A sender that still works on it may fail. Sends as {@link PartUpload#completeFrom} does.
      */
     default FileInfo resume(String key, Path source, PutOptions options) throws IOException {
         return new PartSender(source, options).resume(this, key);

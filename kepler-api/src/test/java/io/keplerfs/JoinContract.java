@@ -233,4 +233,18 @@ public abstract class JoinContract {
         assertThat(progress).allMatch(done -> done >= part).endsWith((long) content.length);
         assertThat(bucket.partUploads().list("")).extracting(PartUploadInfo::id).containsExactly(foreign.id());
     }
+
+    @Test
+    void aLocalFileThatIsReplacedWhileItsPartsAreSentIsNotStored(@TempDir Path directory) throws IOException {
+        Path file = Files.write(directory.resolve("a"), large);
+        Path other = Files.write(directory.resolve("b"), new byte[large.length]);
+        PutOptions replacing =
+                PLAIN.withProgress((done, total) -> other.toFile().renameTo(file.toFile()));
+
+        assertThatThrownBy(() -> bucket.partUploads().resume("a", file, replacing))
+                .hasMessageContaining("changed while it was sent");
+
+        assertThat(bucket.find("a")).isEmpty();
+        assertThat(bucket.partUploads().list("")).isEmpty();
+    }
 }

@@ -69,6 +69,7 @@ final class FileJoiner {
                                 options,
                                 join -> addAll(join, pieces, options.timeout()),
                                 FileWriter.CommitGate.OPEN))
+                .thenCompose(file -> options.isRetry() ? asStored(file, options.timeout()) : completedFuture(file))
                 .exceptionallyCompose(failure ->
                         options.isRetry() && CompletionFailures.unwrap(failure) instanceof NotFoundException gone
                                 ? earlierAttempt(bucket, key, options, gone)
@@ -125,6 +126,15 @@ final class FileJoiner {
                 options.timeout(),
                 () -> writer.putChunks(
                         bucket, key, options, upload -> build.apply(new Join(node, versions, upload)), gate));
+    }
+
+    /** The first attempt may have found other versions of the sources than this one. */
+    private CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
+        return find(Piece.of(file), timeout)
+                .thenApply(stored -> stored.manifest()
+                        .info(stored.register(), file.version())
+                        .withReceipt(file.receipt().orElse(null)))
+                .exceptionally(replaced -> file);
     }
 
     /** The source of a repeated join is gone. The first attempt may have found it, and may even have replaced it. */

@@ -185,7 +185,7 @@ final class FileWriter {
                             .thenApply(pending -> {
                                 int copies = Math.min(
                                         upload.fewestCopies(), done.acked().size());
-                                return written(register, done, version, manifest)
+                                return manifest.info(register, version)
                                         .withReceipt(receipt(options, done, copies, upload.owners(), pending));
                             }));
         }
@@ -245,7 +245,7 @@ final class FileWriter {
                     .thenApply(value -> fastInfo(register, manifest, value, Set.of()));
         }
         return commitManifest(register, version, manifest, BallotWindow.ANY, options)
-                .thenApply(done -> written(register, done, version, manifest)
+                .thenApply(done -> manifest.info(register, version)
                         .withReceipt(receipt(options, done, done.acked().size(), Set.of(), Set.of())));
     }
 
@@ -307,13 +307,6 @@ final class FileWriter {
     /** A pending fast write of this node that was overwritten just now must not become a conflict. */
     private CompletableFuture<ChangeResult.Done> noteOverwritten(RegisterKey register, ChangeResult.Done done) {
         return fastWrites.overwritten(register, done.value()).thenApply(noted -> done);
-    }
-
-    /** Describes this write. The register may hold an earlier attempt of it, or a later write that was built on it. */
-    private static FileInfo written(
-            RegisterKey register, ChangeResult.Done done, VersionId version, Manifest manifest) {
-        RegisterValue value = done.value();
-        return (value.id().equals(version) && !value.absent() ? Manifest.of(value) : manifest).info(register, version);
     }
 
     private static Receipt receipt(

@@ -143,14 +143,18 @@ final class Join {
                         chunk -> storeAnew(chunk, Objects.requireNonNull(unpinned.get(chunk)), 0, chunk.sizeBytes()));
     }
 
-    /** Holds a buffer of the uploads meanwhile, so that joins and puts share one limit of memory. */
+    /**
+     * Holds a buffer of the uploads meanwhile, so that joins and puts share one limit of memory. A whole chunk must keep its id, so its
+     * hash is checked. An edge is checked like any read of a range.
+     */
     private CompletableFuture<ChunkRef> storeAnew(ChunkRef chunk, Origin origin, int from, int length) {
         ChunkBufferPool buffers = node.limits().uploadBuffers();
         return buffers.acquire(node.loop(), timeout)
-                .thenCompose(
-                        turn -> unlessGone(origin, node.readChunk(chunk, origin.pin(), from, length, true, timeout))
-                                .thenCompose(this::store)
-                                .whenComplete((stored, failure) -> buffers.release(turn)));
+                .thenCompose(turn -> unlessGone(
+                                origin,
+                                node.readChunk(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
+                        .thenCompose(this::store)
+                        .whenComplete((stored, failure) -> buffers.release(turn)));
     }
 
     private CompletableFuture<ChunkRef> store(ByteBuffer bytes) {

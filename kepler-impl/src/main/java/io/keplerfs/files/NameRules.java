@@ -1,7 +1,7 @@
 package io.keplerfs.files;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -44,9 +44,9 @@ final class NameRules {
     }
 
     static void checkPieces(List<Piece> pieces) throws InvalidRequestException {
-        if (pieces.isEmpty() || pieces.size() > PartUpload.MAX_PARTS) {
+        if (pieces.isEmpty() || pieces.size() > Bucket.MAX_PIECES) {
             throw new InvalidRequestException(
-                    "a join takes 1 to " + PartUpload.MAX_PARTS + " pieces, not " + pieces.size());
+                    "a join takes 1 to " + Bucket.MAX_PIECES + " pieces, not " + pieces.size());
         }
         for (Piece piece : pieces) {
             checkBucket(piece.bucket());

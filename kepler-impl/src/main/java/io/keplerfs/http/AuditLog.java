@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.access.Caller;
@@ -99,6 +100,11 @@ final class AuditLog {
         line.addProperty("bucket", exchange.target.bucket());
         line.addProperty("key", subject(exchange));
         line.addProperty("status", outcome.equals(GatewayMetrics.ABORTED) ? 0 : Integer.parseInt(outcome));
+        if (!exchange.sources.isEmpty()) {
+            JsonArray sources = new JsonArray();
+            exchange.sources.forEach(sources::add);
+            line.add("from", sources);
+        }
         AccessKey changed = exchange.changedKey;
         if (changed != null) {
             line.add("accessKey", AccessJson.of(changed));

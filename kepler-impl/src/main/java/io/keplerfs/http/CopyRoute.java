@@ -2,6 +2,7 @@ package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
@@ -13,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Serves {@code POST /v1/copies}: a file or a part out of stored bytes. Thread-safe, and never blocks. */
-record CopyRoute(KeplerCluster cluster, Admission admission) {
+record CopyRoute(KeplerCluster cluster, Admission admission, JoinBudget joins) {
+    /** Keeps a line of the audit log short. */
+    private static final int MOST_AUDITED = 10;
+
     void serve(Exchange exchange, JsonObject body) throws RefusedRequestException {
         AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch");
         PutOptions options = OptionsParser.put(exchange.headers(), exchange.target.query(), body);
@@ -26,6 +30,11 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
         if (!(body.get("to") instanceof JsonObject to)) {
             throw RefusedRequestException.invalid("the field to needs an object with bucket and key");
         }
+        exchange.sources = pieces.stream()
+                .map(piece -> piece.bucket() + "/" + piece.key())
+                .distinct()
+                .limit(MOST_AUDITED)
+                .toList();
         write(exchange, pieces, to, options);
     }
 
@@ -47,14 +56,31 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
         admission.require(exchange, Right.WRITE, bucket.name(), key);
         if (!to.has("upload") && !to.has("part")) {
             exchange.then(
-                    bucket.joinAsync(key, pieces, options), file -> exchange.answer(FileUpload.reply(file, options)));
+                    joins.run(exchange, () -> bucket.joinAsync(key, pieces, options)),
+                    file -> exchange.answer(FileUpload.reply(shown(exchange, file, options), options)));
         } else if (pieces.size() == 1) {
             PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
+            int number = PartRoutes.number(AccessJson.required(to, "part"));
             exchange.then(
-                    upload.joinAsync(PartRoutes.number(AccessJson.required(to, "part")), pieces.get(0), options),
+                    joins.run(exchange, () -> upload.joinAsync(number, pieces.get(0), options)),
                     part -> exchange.answer(Reply.json(PartRoutes.json(part))));
         } else {
             throw RefusedRequestException.invalid("a part is made of one piece, not " + pieces.size());
         }
+    }
+
+    /** A retry describes the stored version, and a caller can claim any version as its own. So that needs the right to read. */
+    private static FileInfo shown(Exchange exchange, FileInfo file, PutOptions options) {
+        return !options.isRetry() || exchange.caller.rights().allows(Right.READ, file.bucket())
+                ? file
+                : new FileInfo(
+                        file.bucket(),
+                        file.key(),
+                        0,
+                        file.version(),
+                        options.contentType(),
+                        options.metadata(),
+                        file.modifiedAt(),
+                        file.receipt());
     }
 }

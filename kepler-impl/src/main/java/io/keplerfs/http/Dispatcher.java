@@ -47,8 +47,9 @@ final class Dispatcher {
         this.cluster = gateway.cluster;
         this.admin = ClusterAdmin.of(gateway.cluster);
         this.uploads = new FileUpload(gateway);
-        this.parts = new PartRoutes(cluster, uploads);
-        this.copies = new CopyRoute(cluster, gateway.admission);
+        JoinBudget joins = new JoinBudget();
+        this.parts = new PartRoutes(cluster, uploads, joins);
+        this.copies = new CopyRoute(cluster, gateway.admission, joins);
         this.downloads = new FileDownload(gateway);
         this.browserPage = new PageRoutes(gateway);
         this.metrics = new MetricsPage(gateway);

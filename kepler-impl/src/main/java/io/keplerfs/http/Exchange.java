@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -50,6 +51,9 @@ final class Exchange {
 
     /** The access key that the call has made or changed, for the audit log. */
     volatile @Nullable AccessKey changedKey;
+
+    /** The first files that a copy reads, for the audit log. */
+    volatile List<String> sources = List.of();
 
     /** Whether the caller may make this request. */
     volatile boolean admitted;

@@ -20,11 +20,11 @@ final class JsonBody {
     /** Enough for all rights of a key, or for the escaped name of a file. */
     private static final int MAX_BYTES = 16 << 10;
 
-    /** Enough for 10,000 parts, or as many pieces with short names. */
-    private static final int MAX_LIST_BYTES = 2 << 20;
+    /** Enough to choose 10,000 parts. */
+    private static final int MAX_LIST_BYTES = 1 << 20;
 
     /** A parsed value takes a hundred bytes of memory, however short its text is. */
-    private static final int MAX_VALUES = 70_000;
+    private static final int MAX_VALUES = 32_000;
 
     private JsonBody() {}
 

@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code /v1/uploads}: files that arrive in parts. Thread-safe, and never blocks. */
-record PartRoutes(KeplerCluster cluster, FileUpload files) {
+record PartRoutes(KeplerCluster cluster, FileUpload files, JoinBudget joins) {
     private static final String UPLOAD = "upload";
     private static final String PART = "part";
     private static final int SHA256_DIGITS = 64;
@@ -49,15 +49,18 @@ record PartRoutes(KeplerCluster cluster, FileUpload files) {
                 begun -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, json(begun))));
     }
 
-    private static void complete(Exchange exchange, PartUpload upload, JsonObject body, PutOptions options)
+    private void complete(Exchange exchange, PartUpload upload, JsonObject body, PutOptions options)
             throws RefusedRequestException {
         AccessJson.allowOnly(body, "parts", "ifNoneMatch", "ifMatch");
-        CompletableFuture<FileInfo> file =
-                body.has("parts") ? upload.completeAsync(choices(body), options) : upload.completeAsync(options);
+        Optional<List<PartChoice>> chosen = body.has("parts") ? Optional.of(choices(body)) : Optional.empty();
+        CompletableFuture<FileInfo> file = joins.run(
+                exchange,
+                () -> chosen.map(parts -> upload.completeAsync(parts, options))
+                        .orElseGet(() -> upload.completeAsync(options)));
         // Names and options are checked by now. So only the parts can be what is invalid.
         exchange.then(
-                file.exceptionallyCompose(failure ->
-                        failedFuture(failure instanceof InvalidRequestException parts ? missing(parts) : failure)),
+                file.exceptionallyCompose(failure -> failedFuture(
+                        failure.getCause() instanceof InvalidRequestException parts ? missing(parts) : failure)),
                 written -> exchange.answer(FileUpload.reply(written, PutOptions.defaults())));
     }
 

@@ -154,4 +154,14 @@ class AuditLogTest {
                 .filteredOn(line -> line.get("keyId").getAsString().equals("root"))
                 .hasSize(5);
     }
+
+    @Test
+    void aCopyIsLoggedWithItsSource() throws Exception {
+        try (RealGateways cluster =
+                new RealGateways(1, options -> options.httpAccess(access -> access.withAuditWrites(true)))) {
+            String copy = "{'from':{'bucket':'box','key':'file'},'to':{'bucket':'box','key':'copy'}}";
+            cluster.send("POST", cluster.url(0) + "/v1/copies", Credentials.NONE, copy.replace('\'', '"'));
+        }
+        assertThat(lines()).singleElement().asString().contains("\"key\":\"copy\"", "\"from\":[\"box/file\"]");
+    }
 }

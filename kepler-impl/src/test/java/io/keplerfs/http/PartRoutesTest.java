@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
@@ -13,13 +13,11 @@ import io.keplerfs.http.GatewayFixture.Answer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Calls uploads in parts and copies as docs/http.md describes them. */
 class PartRoutesTest {
-    private static JsonObject json(Answer answer) {
-        return JsonParser.parseString(new String(answer.body(), UTF_8)).getAsJsonObject();
-    }
 
     private static Answer post(RealGateways cluster, String path, Credentials key, String body) throws IOException {
         return cluster.send("POST", cluster.url(0) + path, key, body.replace('\'', '"'));
@@ -31,12 +29,12 @@ class PartRoutesTest {
             Credentials writer = cluster.key(Right.WRITE, "box").credentials();
             Answer begun = post(cluster, "/v1/uploads/box/a", writer, "{'contentType':'text/plain','ifNoneMatch':'*'}");
             String path =
-                    "/v1/uploads/box/a?upload=" + json(begun).get("upload").getAsString();
+                    "/v1/uploads/box/a?upload=" + begun.json().get("upload").getAsString();
             for (int part : List.of(4, 1, 2)) {
                 cluster.send("PUT", cluster.url(0) + path + "&part=" + part, writer, "abc");
             }
 
-            JsonObject state = json(cluster.get(0, path, writer));
+            JsonObject state = cluster.get(0, path, writer).json();
             assertThat(begun.status()).isEqualTo(201);
             assertThat(state.get("parts")).hasToString("[[1,2],[4,4]]");
             assertThat(state.get("lastSha256").getAsString()).startsWith("ba7816bf");
@@ -44,7 +42,7 @@ class PartRoutesTest {
             assertThat(cluster.get(0, path.replace("box/a", "box/b"), writer).status())
                     .isEqualTo(404);
             cluster.send("PUT", cluster.url(0) + path + "&part=3", writer, "-");
-            assertThat(json(post(cluster, path, writer, "")).get("contentType").getAsString())
+            assertThat(post(cluster, path, writer, "").json().get("contentType").getAsString())
                     .isEqualTo("text/plain");
             assertThat(cluster.nodes.get(0).cluster().bucket("box").get("a"))
                     .asString(UTF_8)
@@ -79,5 +77,47 @@ class PartRoutesTest {
                         .isEqualTo(call.getValue());
             }
         }
+    }
+
+    @Test
+    void aWriterLearnsNothingByRepeatingTheVersionOfAnother() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            String version = cluster.nodes
+                    .get(0)
+                    .cluster()
+                    .createBucket("drop")
+                    .put("a", new byte[77], PutOptions.defaults().withMetadata("by", "hidden"))
+                    .etag();
+            Rights rights = Rights.NONE.with(Right.READ, "box").with(Right.WRITE, "drop");
+            Credentials key = cluster.keys()
+                    .create(AccessKeyOptions.named("drop").withRights(rights))
+                    .credentials();
+            String copy = "{'from':{'bucket':'box','key':'file'},'to':{'bucket':'drop','key':'a'}}".replace('\'', '"');
+
+            for (Answer answer : List.of(
+                    cluster.send(
+                            "PUT",
+                            cluster.url(0) + "/v1/files/drop/a",
+                            key,
+                            "x",
+                            OptionsParser.VERSION_HEADER,
+                            version),
+                    cluster.send(
+                            "POST", cluster.url(0) + "/v1/copies", key, copy, OptionsParser.VERSION_HEADER, version))) {
+                assertThat(answer.json().toString()).contains(version).doesNotContain("hidden", ":77,");
+            }
+        }
+    }
+
+    @Test
+    void runningJoinsOfOneKeyLeaveRoomForOthers() {
+        JoinBudget budget = new JoinBudget();
+        CompletableFuture<String> running = new CompletableFuture<>();
+        budget.run("greedy", 2 << 20, () -> running);
+
+        assertThat(budget.run("greedy", 0, () -> running)).isCompletedExceptionally();
+        assertThat(budget.run("other", 0, () -> running)).isNotDone();
+        running.complete("ended");
+        assertThat(budget.run("greedy", 2 << 20, () -> running)).isCompletedWithValue("ended");
     }
 }
