@@ -16,6 +16,9 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploads;
+import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
@@ -40,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -308,6 +312,8 @@ class ApplicationCodeTest {
         api.put(FileSnapshot.class, files.snapshot("file", GetOptions.defaults()));
         api.put(Bucket.class, files);
         api.put(Conflicts.class, files.conflicts());
+        api.put(PartUploads.class, files.partUploads());
+        api.put(PartUpload.class, files.beginParts("file", PutOptions.defaults()));
         api.put(KeplerCluster.class, cluster);
         api.put(ClusterAdmin.class, admin);
         api.put(ClusterRepair.class, admin.repair());
@@ -317,7 +323,9 @@ class ApplicationCodeTest {
             for (Method method : object.getKey().getMethods()) {
                 if (method.getReturnType() == CompletableFuture.class) {
                     Object[] arguments = Arrays.stream(method.getParameterTypes())
-                            .map(this::anyOf)
+                            .map(type -> type == List.class && method.getName().matches("joinAsync|completeAsync")
+                                    ? List.of()
+                                    : anyOf(type))
                             .toArray();
                     CompletableFuture<?> call = (CompletableFuture<?>) method.invoke(object.getValue(), arguments);
                     threads.put(
@@ -360,6 +368,8 @@ class ApplicationCodeTest {
                 new VersionId(new UUID(1, 2)),
                 RepairJob.class,
                 RepairJob.SCRUB));
+        values.put(Piece.class, Piece.of("files", "file"));
+        values.put(Optional.class, Optional.empty());
         values.put(PutOptions.class, PutOptions.defaults());
         values.put(GetOptions.class, GetOptions.defaults());
         values.put(DeleteOptions.class, DeleteOptions.defaults());

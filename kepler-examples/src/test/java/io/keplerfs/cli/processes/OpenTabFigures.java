@@ -4,6 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.cli.demo.Observatory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,7 +30,7 @@ class OpenTabFigures {
     private static final int ROUNDS = 12;
     private static final Duration ROUND = Duration.ofSeconds(Long.getLong("round.seconds", 300));
 
-    /** Requests that are under way and code that is compiled late make two readings differ without a leak. */
+    /** Requests that are under way make two readings differ without a leak. */
     private static final double NOISE = 1.1;
 
     private record Memory(long tabHeapKb, long domNodes, long tabRssKb, long nodeHeapKb, long nodeRssKb) {}
@@ -43,6 +49,7 @@ class OpenTabFigures {
             browser.devTools.call("Network.disable", Map.of()); // or DevTools keeps a record of the stream in the tab
             browser.open(nodes.b().url() + "/#/cluster").awaitText("h1", ClusterPageIT.CALM);
             List<Memory> readings = new ArrayList<>();
+            List<Map<String, Long>> heaps = new ArrayList<>();
             for (int round = 0; round <= ROUNDS; round++) {
                 await().pollDelay(round == 0 ? Duration.ZERO : ROUND).forever().until(() -> true);
                 readings.add(measure(browser, nodes.b()));
@@ -53,11 +60,15 @@ class OpenTabFigures {
                         load.summary(),
                         browser.text(".via"),
                         browser.text("h1"));
+                if (round == 2 || round == ROUNDS / 2 || round == ROUNDS) {
+                    heaps.add(heapBytesByKind(browser));
+                    System.out.println("bytes in the heap of the tab: " + heaps.get(heaps.size() - 1));
+                }
             }
             browser.awaitText("h1", ClusterPageIT.CALM).screenshot("after-an-hour");
             Memory early = readings.get(2);
             Memory late = readings.get(ROUNDS);
-            assertThat(late.tabHeapKb()).isLessThan(Math.round(early.tabHeapKb() * NOISE));
+            assertThat(withoutCode(heaps.get(2))).isLessThan(Math.round(withoutCode(heaps.get(0)) * NOISE));
             assertThat(late.nodeHeapKb()).isLessThan(Math.round(early.nodeHeapKb() * NOISE));
         }
     }
@@ -95,6 +106,34 @@ class OpenTabFigures {
                 rendererRssKb(),
                 nodeHeapKb,
                 rssKb(node.pid()));
+    }
+
+    /** The browser compiles a function when it has run often enough. For one that runs every five seconds, that takes an hour. */
+    private static long withoutCode(Map<String, Long> heap) {
+        return heap.values().stream().mapToLong(Long::longValue).sum() - heap.getOrDefault("code", 0L);
+    }
+
+    /** Adds up a snapshot of the heap. It lists each object as some numbers, of which the first is its kind. */
+    private static Map<String, Long> heapBytesByKind(Browser browser) {
+        StringBuffer text = new StringBuffer();
+        browser.devTools.on(
+                "HeapProfiler.addHeapSnapshotChunk",
+                piece -> text.append(piece.get("chunk").getAsString()));
+        browser.devTools.call("HeapProfiler.takeHeapSnapshot", Map.of());
+        JsonObject heap = JsonParser.parseString(text.toString()).getAsJsonObject();
+        JsonObject format = heap.getAsJsonObject("snapshot").getAsJsonObject("meta");
+        List<JsonElement> fields = format.getAsJsonArray("node_fields").asList();
+        JsonArray kinds = format.getAsJsonArray("node_types").get(0).getAsJsonArray();
+        JsonArray numbers = heap.getAsJsonArray("nodes");
+        int size = fields.indexOf(new JsonPrimitive("self_size"));
+        Map<String, Long> bytes = new TreeMap<>();
+        for (int at = 0; at < numbers.size(); at += fields.size()) {
+            bytes.merge(
+                    kinds.get(numbers.get(at).getAsInt()).getAsString(),
+                    numbers.get(at + size).getAsLong(),
+                    Long::sum);
+        }
+        return bytes;
     }
 
     /** The histogram begins with a full collection. */
