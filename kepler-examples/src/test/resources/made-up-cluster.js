@@ -53,16 +53,6 @@ window.madeUp = (() => {
       send('repair', repair);
       sendTraffic(true);
     },
-    /** Cuts the short wait of the page for further events, so that it still draws after each one. */
-    async rushThroughAnHour() {
-      const realTimeout = setTimeout;
-      window.setTimeout = (task, millis, ...rest) => realTimeout(task, millis < 100 ? 0 : millis, ...rest);
-      for (let period = 0; period < 720; period++) {
-        sendTraffic(false);
-        await new Promise(drawn => realTimeout(drawn, 5));
-      }
-      window.setTimeout = realTimeout;
-    },
     work(kind, of) {
       const anyId = number => members[number % members.length].id;
       const streams = times(14, index => [anyId(index * 23), kind === 'move' ? of : anyId(index * 37 + 100), 5e7]);

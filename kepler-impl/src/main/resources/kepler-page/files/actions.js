@@ -2,7 +2,7 @@
 import { openFolder } from '../shell/route.js';
 import { number, plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
-import { announce, notices, report } from '../ui/notices.js';
+import { announce, dismissOutcomes, notices, report } from '../ui/notices.js';
 import { buckets } from './buckets.js';
 import { copyFile, listPage, readBeginning, signLink } from './calls.js';
 import { deleteSoon, deleteVersion, isBeingDeleted } from './deletions.js';
@@ -19,10 +19,13 @@ const MAX_DOWNLOADS = 20;
 /** A download needs its frame until it has begun, and it may have to wait for others. */
 const FRAME_LIFE_MILLIS = 3600_000;
 
-const reporting = (title, action) => (...values) => action(...values).catch(error => {
-  report(error, title);
-  refresh();
-});
+const reporting = (title, action) => (...values) => {
+  dismissOutcomes();
+  return action(...values).catch(error => {
+    report(error, title);
+    refresh();
+  });
+};
 
 /** Replaces each folder by the files in it and below it. */
 async function filesIn(entries, limit, command) {
@@ -46,7 +49,8 @@ export const remove = reporting('Nothing was deleted.', async entries => {
 
 /** A link would replace this page by an error, and a second link would cancel the first. Frames do neither. */
 export const download = reporting('The download failed.', async entries => {
-  for (const file of await filesIn(entries, MAX_DOWNLOADS, 'kepler get')) {
+  for (const listed of await filesIn(entries, MAX_DOWNLOADS, 'kepler get')) {
+    const file = await refreshFile(listed) ?? listed;
     // The page cannot see why a frame fails. So it reads the first byte itself.
     await readBeginning(file, 1);
     const src = await signLink(file, { download: baseName(file.key) || 'file' });
@@ -126,6 +130,7 @@ function askForNewKey(key) {
   const fields = html`<${Field} label="New name" name="name" defaultValue=${oldName} onFocus=${selectStem} required/>`;
   const accept = ({ name }) => {
     if (name.endsWith('/')) throw new Error('A name that ends with / is a folder. Add the name of the file.');
+    if (name.startsWith('../')) throw new Error('A name cannot lead to the folder above. Use Copy to…');
     checkKey(folderOf(key) + name);
     return folderOf(key) + name.toWellFormed();
   };

@@ -46,7 +46,9 @@ function shortage(short, total) {
   const worst = short.filter(chunk => liveCopies(chunk).length === fewest);
   const copies = ['no copy', 'one copy', 'two copies'][fewest] ?? `${fewest} copies`;
   const isAway = worst.some(chunk => chunk.copies.some(copy => copy.state === 'unknown'));
-  const away = fewest === 2 ? 'The third is on a node that does not answer.' : 'Bring back the nodes that are away.';
+  const away = fewest === 2
+    ? 'The third belongs on a node that does not answer.'
+    : 'Bring back the nodes that are away.';
   const missing = fewest > 0 ? 'The cluster makes the others.' : 'Upload the file again.';
   const count = `${number(worst.length)} of ${plural(total, 'chunk')} ${worst.length === 1 ? 'has' : 'have'}`;
   return html`<b class="warn-text">${count} ${copies} within reach.</b> ${isAway ? away : missing}`;
@@ -72,14 +74,14 @@ function marksOf(chunks) {
 
 /** A copy that is out of reach has half the height, so that colour is not the only sign. */
 function NodeRow({ node, marks, chosen }) {
-  const width = Math.min(6, 100 / marks.length);
+  const width = 100 / marks.length;
   const { label, state } = memberOf(node);
   const draw = (chunk, index) => {
     const copy = chunk.copies.find(each => each.node === node);
     const [style, height] = copy?.state === 'live' ? ['here', 10] : ['away', 5];
     return copy && html`
-      <rect class=${index === chosen ? 'chosen' : style} data-mark=${index}
-        x=${index * width} y=${10 - height} width=${width * 0.8} height=${height}/>`;
+      <rect class=${index === chosen && marks.length > 1 ? 'chosen' : style} data-mark=${index}
+        x=${index * width} y=${10 - height} width=${width - Math.min(1, width / 5)} height=${height}/>`;
   };
   return html`
     <div class="map-row">
@@ -95,7 +97,7 @@ const ChunkLine = ({ chunk, position }) => html`
   <p class="chunk" aria-live="polite">
     <span class="num">Chunk ${number(position)}</span>, ${chunk.sizeBytes && `${bytes(chunk.sizeBytes)}, `}
     <span class="code">${chunk.id.slice(0, 8)}…</span><br/>
-    on <${Holders} copies=${chunk.copies}/>
+    ${lacksCopies(chunk) ? 'belongs on' : 'on'} <${Holders} copies=${chunk.copies}/>
     ${sinceOldestCheck(liveCopies(chunk)) && `; checked ${sinceOldestCheck(liveCopies(chunk))} ago`}
   </p>`;
 

@@ -72,7 +72,9 @@ function Facts({ file: { sizeBytes, modifiedAt, contentType, version } }) {
   const { copy, isCopied } = useClipboard(version);
   return html`
     <dl>
-      <div><dt>Size</dt><dd>${bytes(sizeBytes)} <span class="faint num">(${plural(sizeBytes, 'byte')})</span></dd></div>
+      <div><dt>Size</dt><dd>
+        ${bytes(sizeBytes)} <span class="faint num" hidden=${sizeBytes < 1000}>(${plural(sizeBytes, 'byte')})</span>
+      </dd></div>
       <div><dt>Changed</dt><dd>${dateAndTime(modifiedAt)}</dd></div>
       <div><dt>Type</dt><dd>${contentType}</dd></div>
       <div><dt>Version</dt><dd class="code">

@@ -2,7 +2,7 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { folderHref, openFolder } from '../shell/route.js';
 import { bytes, number, plural, sum } from '../ui/format.js';
-import { useWindowEvent } from '../ui/hooks.js';
+import { useLoaded, useWindowEvent } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { useStore } from '../ui/store.js';
 import { Icon } from '../ui/widgets.js';
@@ -11,7 +11,7 @@ import { UploadTray } from '../uploads/tray.js';
 import { copyTo, download, newFolder, remove } from './actions.js';
 import { deletions, isBeingDeleted, undo, UndoBar } from './deletions.js';
 import { Details } from './details.js';
-import { listing, MAX_ENTRIES, refresh, reload, showFolder, sorted } from './listing.js';
+import { listing, MAX_ENTRIES, refresh, refreshFile, reload, showFolder, sorted } from './listing.js';
 import { Name, visible } from './names.js';
 import { FileTable } from './table.js';
 
@@ -80,7 +80,10 @@ function ListNote({ rowCount, onShowAll }) {
   }
   if (next && rowCount >= MAX_ENTRIES) return note('The list ends here. Search for the other names, or use kepler ls');
   if (rowCount > 0 || pages === 0 || next) return null;
-  if (search) return note(`No name here begins with “${search}”`, html`<button onClick=${onShowAll}>Show all</button>`);
+  if (search) {
+    return note(`No name here begins with “${search}”`, html`
+      <p>Capital and small letters differ.</p><button onClick=${onShowAll}>Show all</button>`);
+  }
   return note('This folder is empty', html`
     <p>Drop files here, or choose them.</p>
     <${UploadButton} bucket=${bucket} prefix=${prefix}/>
@@ -127,6 +130,8 @@ export function Folder({ bucket, prefix }) {
   useEffect(() => {
     if (!openFile) setOpenKey(key => (key === openKey ? null : key));
   }, [openFile, openKey]);
+  // The list may be minutes old, and only the current version can be read.
+  useLoaded(async () => openFile && refreshFile(openFile), [openKey]);
   useShortcuts({
     '/': () => document.getElementById('search')?.focus(),
     'u': () => pickAndUpload(bucket, prefix),

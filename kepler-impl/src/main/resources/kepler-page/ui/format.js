@@ -1,7 +1,7 @@
 // Numbers and times as people read them. Sizes are decimal, and dates follow the browser's locale.
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
-const DATE_AND_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const DATE_AND_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' });
 
 const withUnit = (value, unit) => `${value}\u00a0${unit}`;
 

@@ -8,4 +8,9 @@ export function report(error, title = '') {
   if (error.name !== 'AbortError') notices.update({ error: { title, text: error.message } });
 }
 
+/** What became of an action is told until the user goes on to something else. */
+export const dismissOutcomes = () => notices.update({ error: null, progress: null });
+
+addEventListener('hashchange', dismissOutcomes);
+
 export const announce = announcement => notices.update({ announcement });

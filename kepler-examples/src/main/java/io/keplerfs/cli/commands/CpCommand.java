@@ -41,7 +41,10 @@ public class CpCommand extends ClientCommand {
 
     @Override
     void check() {
-        if (from.requireKey().equals(target())) {
+        if (from.isFolder()) {
+            throw new IllegalArgumentException(
+                    from + " names a folder. Name its files one by one, as 'kepler ls' lists them");
+        } else if (from.equals(target())) {
             throw new IllegalArgumentException("source and target are the same file, " + from);
         }
     }

@@ -156,9 +156,7 @@ public final class PutCommand extends ClientCommand {
     static String receiptOf(FileInfo stored) {
         String copies = stored.receipt()
                 .map(receipt -> ", " + Amounts.of(receipt.fsyncedCopies(), "copy", "copies") + " on disk"
-                        + (receipt.pending().isEmpty()
-                                ? ""
-                                : ", " + receipt.pending().size() + " to follow"))
+                        + (receipt.pending().isEmpty() ? "" : ", more to follow"))
                 .orElse("");
         return stored.bucket() + "/" + Visible.name(stored.key()) + "  " + Amounts.bytes(stored.sizeBytes()) + copies
                 + "  etag " + stored.etag();

@@ -61,7 +61,7 @@ class ClientCommandsTest {
         Result result = putHello("docs/a/b.txt");
 
         assertThat(result.exitCode()).isZero();
-        assertThat(result.out()).contains("docs/a/b.txt", "5 B", "2 copies on disk", "1 to follow", "etag");
+        assertThat(result.out()).contains("docs/a/b.txt", "5 B", "2 copies on disk", "more to follow", "etag");
         assertThat(terminal.cluster().content("docs", "a/b.txt")).asString().isEqualTo("hello");
         assertThat(terminal.cluster().isClosed()).isTrue();
     }

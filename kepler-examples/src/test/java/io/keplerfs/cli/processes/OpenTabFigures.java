@@ -73,26 +73,6 @@ class OpenTabFigures {
         }
     }
 
-    /** Tells a leak from compiled code, which the heap includes: the one grows on, and the other levels off. */
-    @Test
-    void sixHoursOfMadeUpTrafficInMinutes() throws Exception {
-        try (Daemons nodes = Daemons.start(home, 1);
-                Browser browser = new Browser(nodes.all())) {
-            browser.devTools.call(
-                    "Page.addScriptToEvaluateOnNewDocument", Map.of("source", Browser.resource("/made-up-cluster.js")));
-            browser.open(nodes.a().url() + "/#/cluster")
-                    .awaitTrue("madeUp.isOpen()")
-                    .evaluate("madeUp.start(5)");
-            for (int hour = 1; hour <= 6; hour++) {
-                browser.evaluate("madeUp.rushThroughAnHour()");
-                browser.devTools.call("HeapProfiler.collectGarbage", Map.of());
-                System.out.printf(
-                        "page.heap_bytes.hour_%d: %.0f%n",
-                        hour, browser.metrics().get("JSHeapUsedSize"));
-            }
-        }
-    }
-
     private static Memory measure(Browser browser, Daemon node) throws IOException {
         browser.devTools.call("HeapProfiler.collectGarbage", Map.of());
         Map<String, Double> tab = browser.metrics();

@@ -310,13 +310,23 @@ class PageFilesIT {
     }
 
     @Test
+    void aFileThatWasRewrittenAfterItsListingOpensAsItIsNow() throws Exception {
+        openWith("a.txt").awaitText("tbody", "a.txt");
+        bucket.put("a.txt", "rewritten".getBytes(UTF_8));
+        browser.click("a.txt").awaitText("pre", "rewritten");
+    }
+
+    @Test
     void aCopyNeverReplacesOneOfItsOwnSources() throws Exception {
         openWith("a", "old/a")
                 .click("Choose a")
                 .click("Choose old")
                 .click("Copy to…")
                 .fill("dialog input", "old");
-        browser.click("Copy").awaitText(".banner", "A copy would land on old/a");
+        browser.click("Copy")
+                .awaitText(".banner", "A copy would land on old/a")
+                .click("old, folder")
+                .awaitGone(".banner");
         awaitFiles("a=a", "old/a=old/a");
     }
 
