@@ -64,15 +64,17 @@ function outOfReach({ nodes, health, repair }) {
   return say('bad', 'Some files may be out of reach', text);
 }
 
-function away({ nodes, copies, cause, repair }) {
+function away({ nodes, copies, cause, repair, missedWrites }) {
   const absent = nodes.filter(isAway);
   if (absent.length === 0) return null;
   // Everything is writable, so a majority of the owners of each file answers.
   const left = Math.max(copies - absent.length, Math.floor(copies / 2) + 1);
-  const isSure = repair && !cause && repair.lastCopyChunks === 0 && repair.damagedCopies === 0;
+  // Only an absent node may know what another one has missed.
+  const othersHaveAll = missedWrites && nodes.every(member => isAway(member) || !missedWrites.has(member.id));
+  const isSure = othersHaveAll && !cause && repair.lastCopyChunks === 0 && repair.damagedCopies === 0;
   const rest = isSure
     ? `Nothing is lost: ${inWords(left)} copies of everything are left, and reading and writing go on.`
-    : 'Other copies may be missing too.';
+    : `${GOES_ON} Other copies may be missing too.`;
   const title = `${names(absent)} ${verb(absent, 'does', 'do')} not answer`;
   return say('bad', title, `${rest} ${outlook(absent, copies)}`);
 }

@@ -13,8 +13,13 @@ const BURST_MILLIS = 40;
 /** Without two reports of traffic, what the page knows is too old for a promise. */
 const STALE_MILLIS = 2 * POINT_MILLIS;
 
-/** What the stream has said. `repair` is null until the present stream has told of it. */
-const known = { self: null, health: null, replicationFactor: null, repair: null, log: [], isLive: false };
+/**
+ * What the stream has said. `repair` is null until the present stream has told of it. `missedWrites` has the ids of
+ * members that were away since all copies last existed. It is null until the present stream has told of such a time.
+ */
+const known = {
+  self: null, health: null, replicationFactor: null, repair: null, missedWrites: null, log: [], isLive: false,
+};
 let membersById = new Map();
 let haveMembersChanged = false;
 let publishTimer = null;
@@ -31,17 +36,20 @@ export const copiesOf = ({ members, replicationFactor }) =>
 
 const HANDLERS = {
   status({ self, health, replicationFactor, members, log = [] }) {
-    Object.assign(known, { self, health, replicationFactor, repair: null, log: log.toReversed() });
+    Object.assign(known, { self, health, replicationFactor, repair: null, missedWrites: null, log: log.toReversed() });
     membersById = new Map(members.map(member => [member.id, withMemory(member)]));
   },
   member({ member }) {
     membersById.set(member.id, withMemory(member));
+    if (member.state !== 'alive') known.missedWrites?.add(member.id);
   },
   health(health) {
     known.health = health;
   },
   repair(repair) {
     known.repair = repair;
+    if (repair.complete) known.missedWrites = new Set();
+    repair.silent.forEach(id => known.missedWrites?.add(id));
   },
   log(entry) {
     known.log = [entry, ...known.log].slice(0, MAX_LOG_ENTRIES);

@@ -16,7 +16,7 @@ export function workOf({ repair, members }) {
   return waitsForNode && !repair.of && !repair.paused && !repair.bytesPerSecond ? null : repair;
 }
 
-export const timeLeft = work => (work.bytesPerSecond ? `about ${duration(work.remainingSeconds)}` : '');
+export const timeLeft = work => (work.bytesPerSecond ? `about ${duration(Math.max(1, work.remainingSeconds))}` : '');
 
 async function command(path, query) {
   try {

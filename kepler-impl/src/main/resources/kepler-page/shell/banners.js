@@ -1,4 +1,5 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { cluster } from '../cluster/state.js';
 import { connection, tryNow } from '../net/connection.js';
 import { clock, duration } from '../ui/format.js';
 import { html } from '../ui/html.js';
@@ -30,6 +31,13 @@ const Banner = ({ tone = '', title, onClose, action, children }) => html`
 
 function ConnectionBanner() {
   const { label, leftLabel, lostAt, retryAt } = useStore(connection);
+  const leftState = useStore(cluster, state => state.members.find(member => member.label === leftLabel)?.state);
+  const wasAway = useRef(false);
+  useEffect(() => {
+    // Right after the move, the other nodes still take it for alive.
+    if (wasAway.current && leftState === 'alive') connection.update({ leftLabel: null });
+    wasAway.current = Boolean(leftState) && leftState !== 'alive';
+  }, [leftState]);
   if (lostAt) {
     return html`
       <${Banner} tone="bad" title="No node answers." action=${html`<button onClick=${tryNow}>Try now</button>`}>

@@ -18,6 +18,10 @@ class LargeClusterPageIT {
             List.of("madeUp.repair({damagedCopies: 2})", "2 copies are damaged"),
             List.of("madeUp.member(4, {diskFull: true})", "The disk of node-004 is nearly full"),
             List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is silent"),
+            List.of("madeUp.member(4, {state: 'dead'})", "two copies of everything are left"),
+            List.of(
+                    "madeUp.member(3, {state: 'left'}); madeUp.member(4, {state: 'dead'}); madeUp.member(3, {})",
+                    "Other copies may be missing too."),
             List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'whole-zone'})", "A whole zone is away"),
             List.of("madeUp.work('repair'); madeUp.repair({lastCopyChunks: 1})", "still have too few copies"),
             List.of("madeUp.member(4, {role: 'draining', owner: false}); madeUp.work('move')", "is handing over"),
