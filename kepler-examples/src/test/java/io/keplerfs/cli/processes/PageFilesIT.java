@@ -429,7 +429,7 @@ class PageFilesIT {
         browser.click("second.wav").awaitTrue("probe.all('audio')[0]?.duration === 1");
         browser.click("m42-orion.png").awaitTrue("document.images[0]?.naturalWidth === 400");
         browser.awaitText(".copies", "3 chunks, each on 3 nodes.")
-                .clickOn(".map")
+                .clickOn(".map [data-mark='0']")
                 .press("ArrowRight");
         browser.awaitText(".chunk", "Chunk 2, 4.2 MB").audit("files-details");
 
