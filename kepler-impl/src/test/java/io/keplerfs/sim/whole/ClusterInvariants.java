@@ -10,6 +10,7 @@ import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.Ownership;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks what must hold at any time, and what must hold after all faults have ended. */
@@ -226,6 +228,7 @@ final class ClusterInvariants {
                         .filter(reference -> !isNeeded(reference, files))
                         .limit(MAX_REPORTED)
                         .forEach(reference -> garbage.add(node.name() + " keeps " + reference));
+                uploadsOwnedBy(node, tables, view.ring()).forEach(key -> garbage.add(node.name() + " keeps " + key));
                 return true;
             });
             node.diskContent.files.keySet().stream()
@@ -252,6 +255,17 @@ final class ClusterInvariants {
                     .forEach(row -> left.add(node.name() + " keeps the tombstone of " + row.key()));
         }
         return left;
+    }
+
+    /** Records and parts of uploads. They must all expire, also those that hold no chunk. */
+    private static Stream<RegisterKey> uploadsOwnedBy(WholeNode node, Store.Snapshot tables, Ring ring) {
+        return tables.registersAfter(null, Integer.MAX_VALUE).stream()
+                .filter(RegisterRow::live)
+                .map(RegisterRow::key)
+                .filter(key ->
+                        key.bucket().startsWith("$uploads.") || key.bucket().startsWith("$parts."))
+                .filter(key ->
+                        ring.owners(ring.partitionOf(key.bucket(), key.shard())).contains(node.id()));
     }
 
     private boolean everyOwnerHas(RegisterRow row) {
