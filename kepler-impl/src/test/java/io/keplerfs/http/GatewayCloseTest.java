@@ -60,7 +60,8 @@ class GatewayCloseTest {
 
             http.close();
 
-            assertThat(http.bucket.brokenUploads).hasSize(1);
+            // The cluster reads the body on a thread of its own. The gateway does not wait for that thread.
+            await().until(() -> http.bucket.brokenUploads.size() == 1);
             assertThat(http.bucket.files).isEmpty();
         }
         await().until(() -> http.threads.stream().noneMatch(Thread::isAlive));
