@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -9,7 +8,6 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -62,12 +60,7 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
     private CompletableFuture<byte[]> read(long offset, int length) {
         if (manifest.content() instanceof Manifest.Inline inline) {
-            try {
-                return CompletableFuture.completedFuture(
-                        Arrays.copyOfRange(inline.checked(info), (int) offset, (int) offset + length));
-            } catch (CorruptFileException damaged) {
-                return CompletableFuture.failedFuture(damaged);
-            }
+            return inline.read(info, (int) offset, length);
         }
         byte[] target = new byte[length];
         FileRangeReader reader = reader(offset, length);

@@ -18,11 +18,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * One version of one file, as its register stores it.
@@ -89,6 +91,15 @@ record Manifest(
                                 + hash.get() + ". Read it through another node, and put it again");
             }
             return unchecked;
+        }
+
+        /** Copies a range. Fails if the content is damaged. */
+        CompletableFuture<byte[]> read(FileInfo file, int offset, int length) {
+            try {
+                return CompletableFuture.completedFuture(Arrays.copyOfRange(checked(file), offset, offset + length));
+            } catch (CorruptFileException damaged) {
+                return CompletableFuture.failedFuture(damaged);
+            }
         }
 
         /** Returns a stream of a range. If the content is damaged, each read throws. */

@@ -1,14 +1,9 @@
 package io.keplerfs.files;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
-
-import io.keplerfs.CorruptFileException;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -32,11 +27,6 @@ record StoredRange(RegisterKey register, VersionId version, Manifest manifest, l
 
     /** The bytes of a range of a small file. Fails if they are damaged. */
     CompletableFuture<byte[]> bytesOf(Manifest.Inline inline) {
-        try {
-            return completedFuture(
-                    Arrays.copyOfRange(inline.checked(manifest.info(register, version)), (int) offset, (int) end));
-        } catch (CorruptFileException damaged) {
-            return failedFuture(damaged);
-        }
+        return inline.read(manifest.info(register, version), (int) offset, (int) (end - offset));
     }
 }
