@@ -1,5 +1,6 @@
 package io.keplerfs.spi;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,9 @@ public record RegisterRange(
 
     /** The row that the listing returns for the first register of an entry. */
     public RegisterRow shown(RegisterRow row) {
-        return fold.of(row.key().key()).isPresent() ? RegisterRow.folded(row.key()) : row;
+        return fold.of(row.key().key()).isPresent()
+                ? RegisterRow.folded(row.key())
+                : RegisterRow.listed(row.key(), row.accepted(), Arrays.copyOf(row.value(), row.listedBytes()));
     }
 
     /** @param after only keys above it, empty from the start */

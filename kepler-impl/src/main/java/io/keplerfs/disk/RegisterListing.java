@@ -77,6 +77,10 @@ final class RegisterListing {
     }
 
     static List<RegisterRow> of(SqlConnection sql, RegisterRange range) {
+        return rows(sql, range).stream().map(range::shown).toList();
+    }
+
+    private static List<RegisterRow> rows(SqlConnection sql, RegisterRange range) {
         String prefix = range.fold().prefix();
         String after = range.after();
         // One lower bound, not two: SQLite would seek to the first and skip row by row to the second.

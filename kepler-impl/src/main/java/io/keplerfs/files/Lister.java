@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.Consistency;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
@@ -11,18 +12,19 @@ import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
-import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
 final class Lister {
-    /** Entries fetched at a time. They come with their inline bytes, so a thousand of them could be 16 MB. */
+    /** Entries fetched at a time if they come with their inline bytes. A thousand of them could be 16 MB. */
     static final int BATCH = 250;
 
     private final NodeContext node;
@@ -50,13 +52,10 @@ final class Lister {
 
     private CompletableFuture<ListPage> fill(
             String bucket, BucketRecord record, ListOptions options, ListingPageBuilder page, String after) {
-        int wanted = Math.min(BATCH, options.pageSize() + 1);
-        return entries(bucket, record, options, after, wanted).thenCompose(found -> {
+        return entries(bucket, record, options, after, options.pageSize() + 1).thenCompose(found -> {
             String last = after;
             for (ListResult.Entry entry : found.entries()) {
-                page.add(
-                        entry.key(),
-                        () -> Manifest.of(entry.value()).info(new RegisterKey(bucket, 0, entry.key()), entry.value()));
+                page.add(entry.key(), () -> Manifest.listed(new RegisterKey(bucket, 0, entry.key()), entry.value()));
                 last = entry.key();
             }
             return page.isFull() || !found.more()
@@ -67,18 +66,10 @@ final class Lister {
 
     private CompletableFuture<ListResult.Page> entries(
             String bucket, BucketRecord record, ListOptions options, String after, int limit) {
-        if (options.consistency() == Consistency.LOCAL) {
-            Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
-            return node.read(tables -> local(tables, bucket, record, fold, after, limit));
-        }
-        return node.list(
-                bucket,
-                record.shards(),
-                options.prefix(),
-                after,
-                options.delimiter().orElse(""),
-                limit,
-                PutOptions.DEFAULT_TIMEOUT);
+        Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+        return options.consistency() == Consistency.LOCAL
+                ? node.read(tables -> local(tables, bucket, record, fold, after, limit))
+                : node.listSummaries(bucket, record.shards(), fold, after, limit, PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** Lists what this node has: its own copies and its pending writes. */
@@ -88,33 +79,25 @@ final class Lister {
         // A pending delete may be of the one key that stands for a folder. Then every key is looked at.
         Fold folded = allPending.isEmpty() ? fold : new Fold(fold.prefix(), "");
         List<Integer> shards = IntStream.range(0, record.shards()).boxed().toList();
-        TreeSet<String> keys = new TreeSet<>(RegisterKey::compareKeys);
-        tables.registers(RegisterRange.above(bucket, shards, folded, after, limit + 1)).stream()
-                .map(RegisterRow::key)
-                .map(RegisterKey::key)
-                .forEach(keys::add);
+        TreeMap<String, RegisterValue> values = new TreeMap<>(RegisterKey::compareKeys);
+        tables.registers(RegisterRange.above(bucket, shards, folded, after, limit + 1))
+                .forEach(row -> values.put(row.key().key(), RegisterValue.decode(row.value())));
         allPending.stream()
                 .map(PendingWriteRow::key)
-                .map(RegisterKey::key)
-                .filter(key -> key.startsWith(fold.prefix()) && RegisterKey.compareKeys(key, after) > 0)
-                .forEach(keys::add);
+                .distinct()
+                .filter(key -> key.key().startsWith(fold.prefix()) && RegisterKey.compareKeys(key.key(), after) > 0)
+                .sorted(Comparator.comparing(RegisterKey::key, RegisterKey::compareKeys))
+                .limit(limit + 1)
+                .forEach(key -> values.put(key.key(), CurrentVersionReader.localValue(tables, key)));
         List<ListResult.Entry> entries = new ArrayList<>();
-        int checked = 0;
         String last = after;
-        for (String key : keys) {
-            if (checked++ == limit) {
-                break;
-            }
-            last = key;
-            boolean isFolder = folded.of(key).isPresent();
-            RegisterValue value = isFolder
-                    ? RegisterValue.NONE
-                    : CurrentVersionReader.localValue(tables, record.registerOf(bucket, key));
-            if (isFolder || !value.absent()) {
-                entries.add(new ListResult.Entry(key, Ballot.ZERO, value));
+        for (Map.Entry<String, RegisterValue> entry : Iterables.limit(values.entrySet(), limit)) {
+            last = entry.getKey();
+            if (folded.of(last).isPresent() || !entry.getValue().absent()) {
+                entries.add(new ListResult.Entry(last, Ballot.ZERO, entry.getValue()));
             }
         }
-        boolean more = keys.size() > limit;
+        boolean more = values.size() > limit;
         // Deleted keys are left out of the page, but they count as progress.
         return entries.isEmpty() && more
                 ? local(tables, bucket, record, fold, last, limit)

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.Summary;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
@@ -25,11 +26,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * One version of one file, as its register stores it.
  *
  * <pre>
+ * mark and length of the {@link Summary}, which ends before the content. Earlier releases wrote none
  * u8 format = 2
  * uuid upload           its references keep the chunks alive
  * long size
@@ -73,6 +76,7 @@ record Manifest(
     private static final int JOINED = 3;
     private static final int JOINED_TREE = 4;
     private static final int HASHED_INLINE = 5;
+    private static final Content UNREAD = new Joined(List.of());
 
     /** The bytes, or where they are. */
     sealed interface Content {}
@@ -146,11 +150,11 @@ record Manifest(
     }
 
     byte[] toBytes() {
-        WireWriter out = new WireWriter().u8(FORMAT).version(upload).int64(sizeBytes);
-        writeToken(out, fencingToken);
-        written.writeTo(out);
-        out.text(contentType);
-        out.pairs(metadata);
+        WireWriter summary = new WireWriter().u8(FORMAT).version(upload).int64(sizeBytes);
+        writeToken(summary, fencingToken);
+        written.writeTo(summary);
+        summary.text(contentType);
+        WireWriter out = Summary.begin(summary.pairs(metadata));
         if (content instanceof Inline inline) {
             out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
             inline.hash().ifPresent(out::chunk);
@@ -204,7 +208,22 @@ record Manifest(
 
     /** Reads the manifest of a value that is no tombstone. */
     static Manifest of(RegisterValue value) {
-        WireReader in = new WireReader(value.payload());
+        WireReader in = Summary.read(value.payload());
+        Manifest manifest = read(in, value, Manifest::readContent);
+        in.end();
+        return manifest;
+    }
+
+    /** Describes a file from its entry in a listing, which has no content. */
+    static FileInfo listed(RegisterKey key, RegisterValue value) {
+        return summaryOf(value).info(key, value);
+    }
+
+    private static Manifest summaryOf(RegisterValue value) {
+        return read(Summary.read(value.payload()), value, rest -> UNREAD);
+    }
+
+    private static Manifest read(WireReader in, RegisterValue value, Function<WireReader, Content> content) {
         int format = in.u8();
         if (format != FORMAT && format != FORMAT_WITH_STAMP) {
             throw new MalformedMessageException("manifest format " + format + ", this version reads up to " + FORMAT);
@@ -215,9 +234,7 @@ record Manifest(
         WriteTime written = readTime(in, format, value);
         String contentType = in.text();
         Map<String, String> metadata = in.pairs();
-        Manifest manifest = new Manifest(upload, size, token, written, contentType, metadata, readContent(in));
-        in.end();
-        return manifest;
+        return new Manifest(upload, size, token, written, contentType, metadata, content.apply(in));
     }
 
     private static Content readContent(WireReader in) {
@@ -266,7 +283,7 @@ record Manifest(
 
     /** When a node took this put or delete. */
     static WriteTime writtenOf(RegisterValue value) {
-        return value.absent() ? Tombstone.of(value).written() : of(value).written();
+        return value.absent() ? Tombstone.of(value).written() : summaryOf(value).written();
     }
 
     /**
@@ -286,7 +303,7 @@ record Manifest(
     /** The highest fencing token that the register knows, from this version or one before it. A tombstone has one too. */
     static OptionalLong tokenOf(RegisterValue value) {
         OptionalLong own =
-                value.absent() ? Tombstone.of(value).token() : of(value).fencingToken();
+                value.absent() ? Tombstone.of(value).token() : summaryOf(value).fencingToken();
         return value.fence() > own.orElse(0) ? OptionalLong.of(value.fence()) : own;
     }
 

@@ -11,6 +11,7 @@ import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.ChunkWriter;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.Rpc;
+import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The parts of a node that file operations use.
@@ -145,10 +147,21 @@ public record NodeContext(
     /** One page of the registers in a bucket, with payloads. Fails with {@link UnavailableException}. Thread-safe. */
     CompletableFuture<ListResult.Page> list(
             String bucket, int shards, String prefix, String after, String delimiter, int limit, Duration timeout) {
+        return page(timeout, () -> registers.list(bucket, shards, prefix, after, delimiter, limit, true, timeout));
+    }
+
+    /** As {@link #list}, but with the summaries of the payloads only. */
+    CompletableFuture<ListResult.Page> listSummaries(
+            String bucket, int shards, Fold fold, String after, int limit, Duration timeout) {
+        return page(
+                timeout,
+                () -> registers.list(bucket, shards, fold.prefix(), after, fold.delimiter(), limit, false, timeout));
+    }
+
+    private CompletableFuture<ListResult.Page> page(Duration timeout, Supplier<CompletableFuture<ListResult>> listing) {
         return ownership(timeout)
-                .thenCompose(known -> views.isHandingOver()
-                        ? CompletableFuture.failedFuture(arriving())
-                        : registers.list(bucket, shards, prefix, after, delimiter, limit, true, timeout))
+                .thenCompose(
+                        known -> views.isHandingOver() ? CompletableFuture.failedFuture(arriving()) : listing.get())
                 .thenCompose(result -> result instanceof ListResult.Page page
                         ? CompletableFuture.completedFuture(page)
                         : CompletableFuture.failedFuture(

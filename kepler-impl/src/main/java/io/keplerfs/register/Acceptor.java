@@ -40,7 +40,7 @@ public final class Acceptor {
         }
         WriteHistory history = WriteHistory.decode(row.memory());
         return Step.to(
-                new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.live()),
+                new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.listedBytes()),
                 new Promised(
                         row.accepted(),
                         !history.inherited(),
@@ -65,7 +65,7 @@ public final class Acceptor {
         if (ballot.compareTo(row.promised()) >= 0 && ballot.compareTo(row.accepted()) > 0) {
             byte[] voted = history.voted(value).encode();
             return Step.to(
-                    new RegisterRow(row.key(), later(ballot, next), ballot, encoded, voted, !value.absent()),
+                    new RegisterRow(row.key(), later(ballot, next), ballot, encoded, voted, value.listedBytes(encoded)),
                     new Accepted());
         }
         boolean again = ballot.equals(row.accepted())
@@ -76,7 +76,8 @@ public final class Acceptor {
         }
         return next.compareTo(row.promised()) > 0
                 ? Step.to(
-                        new RegisterRow(row.key(), next, ballot, row.value(), row.memory(), row.live()), new Accepted())
+                        new RegisterRow(row.key(), next, ballot, row.value(), row.memory(), row.listedBytes()),
+                        new Accepted())
                 : Step.none(row, new Accepted());
     }
 
@@ -121,7 +122,7 @@ public final class Acceptor {
                 source.accepted(),
                 source.value(),
                 history.encode(),
-                RegisterValue.isLive(source.value()));
+                RegisterValue.decode(source.value()).listedBytes(source.value()));
     }
 
     private static Step refuse(RegisterRow row) {

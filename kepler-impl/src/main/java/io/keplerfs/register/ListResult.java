@@ -25,7 +25,7 @@ public sealed interface ListResult {
      * One listed key or folder.
      *
      * @param accepted the ballot of the value, zero for a folder
-     * @param value the value without ancestors, and without payload unless the caller asked for it.
+     * @param value the value. Its payload ends with the {@link Summary}, unless the caller asked for all of it.
      *     {@link RegisterValue#NONE} for a folder
      */
     record Entry(String key, Ballot accepted, RegisterValue value) {}

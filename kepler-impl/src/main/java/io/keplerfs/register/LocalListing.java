@@ -31,16 +31,19 @@ final class LocalListing {
         for (int i = 0; i < request.keys().size(); i++) {
             RegisterKey key = new RegisterKey(
                     request.bucket(), request.shards().get(i), request.keys().get(i));
-            rows.add(row(snapshot.register(key), request.withPayload()));
+            RegisterRow found = snapshot.register(key);
+            rows.add(row(
+                    found,
+                    RegisterValue.decode(found.value())
+                            .withoutAncestors()
+                            .withoutPayload()
+                            .encode()));
         }
         return new Rows(false, rows);
     }
 
-    private static Row row(RegisterRow row, boolean payloads) {
-        RegisterValue value = RegisterValue.decode(row.value()).withoutAncestors();
-        boolean withPayload = payloads && !value.absent();
-        byte[] listed = (withPayload ? value : value.withoutPayload()).encode();
-        return new Row(row.key().shard(), row.key().key(), row.accepted(), listed);
+    private static Row row(RegisterRow row, byte[] value) {
+        return new Row(row.key().shard(), row.key().key(), row.accepted(), value);
     }
 
     private static Rows range(Store.Snapshot snapshot, RegisterRequest.ListKeys request) {
@@ -58,8 +61,8 @@ final class LocalListing {
                     return new Rows(true, rows);
                 }
                 String key = register.key().key();
-                // Only the name of a folder is shown.
-                Row row = fold.of(key).isPresent() ? Row.folded(register.key()) : row(register, request.withPayload());
+                boolean needsRest = request.withPayload() && fold.of(key).isEmpty();
+                Row row = row(register, (needsRest ? snapshot.register(register.key()) : register).value());
                 rows.add(row);
                 bytes += row.value().length + key.length() + Row.OVERHEAD_BYTES;
                 after = fold.beyond(key);

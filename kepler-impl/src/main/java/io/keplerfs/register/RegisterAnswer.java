@@ -2,7 +2,6 @@ package io.keplerfs.register;
 
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
-import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
@@ -215,12 +214,6 @@ sealed interface RegisterAnswer {
     record Row(int shard, String key, Ballot accepted, byte[] value) {
         /** Upper bound of the bytes that a row takes beside its key and value. */
         static final int OVERHEAD_BYTES = 40;
-
-        private static final byte[] NOTHING = new byte[0];
-
-        static Row folded(RegisterKey key) {
-            return new Row(key.shard(), key.key(), Ballot.ZERO, NOTHING);
-        }
 
         static Row read(WireReader in) {
             return new Row(in.uint(), in.text(), in.ballot(), in.bytes());

@@ -215,6 +215,11 @@ public record RegisterValue(
                 value.payload);
     }
 
+    /** How many bytes of its encoded form a listing needs: those up to the end of the {@link Summary}. */
+    int listedBytes(byte[] encoded) {
+        return absent ? 0 : encoded.length - Summary.restBytes(payload);
+    }
+
     /** Whether the bytes are a value and no tombstone. Reads only the flags. */
     static boolean isLive(byte[] encoded) {
         return encoded.length > 1 && (encoded[1] & ABSENT) == 0;

@@ -229,7 +229,7 @@ public final class Registers {
      * @param delimiter keys that are equal up to the first delimiter behind the prefix become one entry, which has one
      *     of these keys and nothing else. Empty for none
      * @param limit most entries of the page
-     * @param withPayload whether the entries carry their payloads
+     * @param withPayload whether the entries carry their whole payloads, or each only its {@link Summary}
      */
     public CompletableFuture<ListResult> list(
             String bucket,

@@ -11,11 +11,13 @@ import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.ListResult.Entry;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.Summary;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -347,12 +349,15 @@ class ListingTest {
     }
 
     @Test
-    void withoutPayloadOnlyNamesAndTimesTravel() {
-        put("a");
+    void withoutPayloadOnlySummariesTravel() {
+        WireWriter payload = Summary.begin(new WireWriter().text("a photo"));
+        byte[] summary = payload.toBytes();
+        write("a", Change.overwriteWith(payload.raw(new byte[4096]).toBytes()));
         ListResult result = cluster.await(cluster.at(5).list("photos", SHARDS, "", "", "", 10, false, TIMEOUT));
 
         Entry entry = ((ListResult.Page) result).entries().get(0);
-        assertThat(entry.value().payload()).isEmpty();
+        assertThat(entry.value().payload()).isEqualTo(summary);
+        assertThat(page("", "", 10).entries().get(0).value().payload()).isEqualTo(payload.toBytes());
         assertThat(entry.value().id()).isEqualTo(version(1));
         assertThat(entry.value().time()).isEqualTo(entry.accepted().time());
     }

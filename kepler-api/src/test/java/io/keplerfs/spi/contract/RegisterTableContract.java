@@ -300,7 +300,9 @@ interface RegisterTableContract extends StoreUnderTest {
                     .filter(row -> row.key().key().startsWith(fold.prefix()))
                     .filter(row -> RegisterKey.compareKeys(row.key().key(), after) > 0)
                     .filter(row -> fold.of(row.key().key()).map(shown::add).orElse(true))
-                    .map(row -> fold.of(row.key().key()).isPresent() ? RegisterRow.folded(row.key()) : row)
+                    .map(row -> fold.of(row.key().key()).isPresent()
+                            ? RegisterRow.folded(row.key())
+                            : RegisterRow.listed(row.key(), row.accepted(), row.value()))
                     .limit(range.limit())
                     .toList();
             assertThat(this.<List<RegisterRow>>read(snapshot -> snapshot.registers(range)))
