@@ -1,72 +1,118 @@
 package io.keplerfs.cli.bench;
 
-import com.google.gson.JsonObject;
-import io.keplerfs.KeplerCluster;
-import io.keplerfs.KeplerNode;
-import io.keplerfs.KeplerOptions;
+import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.cli.content.WorkDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
-/** Measures one cluster and prints lines such as {@code name: value unit}: {@code kepler bench}. */
+/** Measures stores and compares them: {@code kepler bench}. */
 @Command(
         name = "bench",
-        description = {"Measures how fast a cluster writes and reads one big and many small files."},
+        description = "Measures the speed and the cost of puts, gets, listings and deletes, and compares stores.",
         footer = {
             "",
+            "A workload is a file size such as 100B, 4KiB, 1MB or 1GB, and any of these settings:",
+            "  ops=put,get,list,delete  the steps of a run. Default: all",
+            "  clients=N  listers=N     concurrent requests, and concurrent listings. Default: 1",
+            "  time=5s  warmup=20s      duration of each step in a run, and in the warm-up",
+            "  files=N                  write exactly N files in a run, however long it takes",
+            "  rate=N                   send N requests a second, and count latency from when each is due",
+            "  consistency=local        for gets and listings of KeplerFS",
+            "",
+            "A target is one of these. Each also takes name=TEXT, and preload=N to begin with N tiny files:",
+            "  local [nodes=3] [jar=FILE] [jvm=OPTION...] [set=VARIABLE=VALUE...]   new processes, called over HTTP",
+            "  embedded [nodes=3]       new nodes in this process, called through the Java API",
+            "  http url=URL,...         a running cluster. Reads KEPLER_KEY and KEPLER_CA_FILE",
+            "  s3 url=URL,...           reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_CA_BUNDLE",
+            "http and s3 also take pids=N,... of servers on this machine, bucket=NAME of an existing bucket,",
+            "and env=PREFIX for the names of their variables. The benchmark deletes what it wrote, and nothing else.",
+            "",
             "Examples:",
-            "  kepler bench                              measure three nodes in this process",
-            "  kepler bench --nodes 1 --size 1000",
-            "  kepler bench --url http://127.0.0.1:3001  measure a running cluster (the files stay in kepler-bench)"
+            "  kepler bench --html report.html",
+            "  kepler bench -w '4KiB clients=32 ops=put,get' -t 'local name=new' -t 'local name=old jar=old.jar'",
+            "  kepler bench -w '1GB files=1 ops=put,get' -t local -t 's3 url=http://127.0.0.1:9000 pids=4711'"
         })
 public final class BenchCommand implements Callable<Integer> {
-    private static final String BUCKET = "kepler-bench";
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-    private static final long MEGABYTE = 1_000_000;
+    private static final List<String> DEFAULT_WORKLOADS = List.of(
+            "4KiB clients=32 time=3s",
+            "1MB clients=8 ops=put,get files=100 time=2s warmup=3s",
+            "200MB ops=put,get files=1 time=2s warmup=3s");
 
-    @Option(names = "--url", paramLabel = "URL[,URL...]", description = "Measure this running cluster over HTTP.")
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = {"-w", "--workload"},
+            paramLabel = "WORKLOAD",
+            description = "What to measure, see below. May be repeated. Default: files of 4KiB, 1MB and 200MB.")
+    private List<String> workloadLines = new ArrayList<>();
+
+    @Option(
+            names = {"-t", "--target"},
+            paramLabel = "TARGET",
+            description =
+                    "The store to measure, see below. Several take turns, and the first is compared with each other one. Default: local.")
+    private List<String> targetLines = new ArrayList<>();
+
+    @Option(names = "--url", paramLabel = "URL[,URL...]", description = "Short for a first target 'http url=URL'.")
     private Optional<String> url = Optional.empty();
 
-    @Option(
-            names = "--nodes",
-            paramLabel = "N",
-            description = "Number of nodes to start if --url is not given: 1 or 3. Default: 3.")
-    private int nodes = 3;
-
-    @Option(names = "--size", paramLabel = "MB", description = "Size of the big file in MB. Default: 300.")
-    private int bigMegabytes = 300;
-
-    @Option(names = "--small-size", paramLabel = "BYTES", description = "Size of each small file. Default: 4096.")
-    private int smallBytes = 4096;
-
-    @Option(names = "--small-count", paramLabel = "N", description = "Number of small files per step. Default: 2000.")
-    private int smallCount = 2000;
+    @Option(names = "--runs", paramLabel = "N", description = "Number of runs after the warm-up. Default: 5.")
+    private int runs = 5;
 
     @Option(
-            names = "--clients",
-            paramLabel = "N,...",
-            split = ",",
-            description = "Number of concurrent callers, " + "one step for each. Default: 1,16,64.")
-    private List<Integer> clients = new ArrayList<>(List.of(1, 16, 64));
+            names = "--settle",
+            paramLabel = "TIME",
+            converter = Conversions.TimeConverter.class,
+            description =
+                    "Least pause after puts and deletes, for servers that defer work. Default: until they are quiet.")
+    private Duration settle = Duration.ZERO;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            converter = Conversions.TimeConverter.class,
+            description = "Time after which a request counts as failed. Default: 5m.")
+    private Duration timeout = Duration.ofMinutes(5);
+
+    @Option(names = "--fsyncs", description = "Count the fsyncs of the servers. Needs Linux, perf and usually root.")
+    private boolean countsFsyncs;
+
+    @Option(names = "--html", paramLabel = "FILE", description = "Also write a report with charts.")
+    private Optional<Path> htmlFile = Optional.empty();
+
+    @Option(names = "--json-file", paramLabel = "FILE", description = "Also write what --json prints.")
+    private Optional<Path> jsonFile = Optional.empty();
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Directory for the data of the nodes, which is kept. " + "Default: a temporary directory.")
-    private Optional<Path> directory = Optional.empty();
+            description = "New nodes get a new directory inside this one. Default: the temporary directory.")
+    private Path parent = Path.of(System.getProperty("java.io.tmpdir"));
+
+    @Option(names = "--keep", description = "Keep the data and the logs of new nodes.")
+    private boolean keep;
 
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
@@ -79,81 +125,114 @@ public final class BenchCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Bench.Plan plan = new Bench.Plan(bigMegabytes * MEGABYTE, smallBytes, smallCount, clients);
-        if (nodes != 1 && nodes != 3) {
-            throw new IllegalArgumentException("--nodes is " + nodes + ". Allowed are 1 and 3");
-        }
+        checkOptions();
+        List<Workload> workloads = (workloadLines.isEmpty() ? DEFAULT_WORKLOADS : workloadLines)
+                .stream().map(Workload::parse).toList();
+        List<Target> targets = targets();
         Output output = outputOptions.on(environment);
-        List<Figure> figures = new ArrayList<>();
-        if (url.isPresent()) {
-            try (KeplerCluster cluster = environment.connector().connect(url.get())) {
-                measure(cluster, plan, output, figures);
-            }
-        } else {
-            measureOwnCluster(plan, output, figures);
-        }
-        if (output.json()) {
-            output.result(() -> "", () -> asJson(figures));
-        }
-        return ExitCode.OK.code();
-    }
-
-    private void measureOwnCluster(Bench.Plan plan, Output output, List<Figure> figures)
-            throws IOException, InterruptedException {
-        try (WorkDirectory work = WorkDirectory.at("kepler-bench-", directory)) {
-            List<KeplerNode> running = new CopyOnWriteArrayList<>();
-            work.closeAtShutdown(() -> running.forEach(KeplerNode::close));
+        boolean succeeded = true;
+        try (StopSignal stop = new StopSignal(output);
+                WorkDirectory work = WorkDirectory.inside(parent, "kepler-bench-", keep)) {
             try {
-                double seconds = start(running, work.path());
-                add(new Figure("start_to_ready", seconds, "s"), output, figures);
-                measure(running.get(0).cluster(), plan, output, figures);
+                start(targets, work.path(), stop, output);
+                Report report = measure(workloads, targets, stop, output);
+                publish(report, output);
+                succeeded = report.errors().isEmpty();
             } finally {
-                running.forEach(KeplerNode::close);
+                for (Target target : targets) {
+                    succeeded &= cleanUp(target);
+                }
+            }
+        }
+        return (succeeded ? ExitCode.OK : ExitCode.FAILED).code();
+    }
+
+    private void checkOptions() {
+        if (runs < 1 || timeout.isZero()) {
+            throw new IllegalArgumentException("--runs and --timeout must be more than 0");
+        }
+        for (Path file : Stream.concat(htmlFile.stream(), jsonFile.stream()).toList()) {
+            if (Files.isDirectory(file) || !Files.isWritable(file.resolveSibling("."))) {
+                throw new IllegalArgumentException("cannot write " + file + ". Name a file in a writable directory");
             }
         }
     }
 
-    private double start(List<KeplerNode> running, Path data) throws IOException, InterruptedException {
-        long started = System.nanoTime();
-        for (int i = 0; i < nodes; i++) {
-            String label = "bench-" + (char) ('a' + i);
-            KeplerOptions.Builder options = KeplerOptions.local(label, data.resolve(label));
-            if (i > 0) {
-                options.seeds("127.0.0.1:" + running.get(0).address().gossipPort());
-            }
-            running.add(environment.starter().start(options.build()));
+    private List<Target> targets() {
+        List<String> lines = new ArrayList<>(targetLines);
+        url.ifPresent(urls -> lines.add(0, "http url=" + urls));
+        List<Target> targets = (lines.isEmpty() ? Stream.of("local") : lines.stream())
+                .map(Description::new)
+                .map(line -> new Target(line, Servers.of(line, environment), timeout))
+                .toList();
+        if (targets.stream().map(Target::name).distinct().count() < targets.size()) {
+            throw new IllegalArgumentException("two targets have the same name. Give each its own with name=TEXT");
         }
-        for (KeplerNode node : running) {
-            if (!node.awaitReady(START_TIMEOUT)) {
-                throw new IOException(node.label() + " was not ready within " + START_TIMEOUT.toSeconds() + " s: "
-                        + node.health().reason());
-            }
-        }
-        return (System.nanoTime() - started) / 1e9;
+        return targets;
     }
 
-    private void measure(KeplerCluster cluster, Bench.Plan plan, Output output, List<Figure> figures)
+    private void start(List<Target> targets, Path directory, StopSignal stop, Output output)
             throws IOException, InterruptedException {
-        long seed = System.nanoTime();
-        output.note("random content from seed " + seed);
-        new Bench(cluster.createBucket(BUCKET), plan, seed, figure -> add(figure, output, figures)).run();
-        add(new Figure("heap_used", ProcessUse.heapBytes() / 1e6, "MB"), output, figures);
-        ProcessUse.residentBytes().ifPresent(bytes -> add(new Figure("rss", bytes / 1e6, "MB"), output, figures));
-    }
-
-    private static void add(Figure figure, Output output, List<Figure> figures) {
-        figures.add(figure);
-        output.line(figure.toString());
-    }
-
-    private static JsonObject asJson(List<Figure> figures) {
-        JsonObject object = new JsonObject();
-        for (Figure figure : figures) {
-            JsonObject entry = new JsonObject();
-            entry.addProperty("value", figure.value());
-            entry.addProperty("unit", figure.unit());
-            object.add(figure.name(), entry);
+        if (keep) {
+            output.note("data and logs stay in " + directory);
         }
-        return object;
+        for (int i = 0; i < targets.size(); i++) {
+            Target target = targets.get(i);
+            target.start(directory.resolve("target-" + (i + 1)), stop);
+            String pids = target.processes().commaSeparated();
+            output.note(target.name() + " is ready" + (pids.isEmpty() ? "" : ", pids " + pids));
+        }
+    }
+
+    private Report measure(List<Workload> workloads, List<Target> targets, StopSignal stop, Output output)
+            throws IOException, InterruptedException {
+        Instant startedAt = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        String machine = machine();
+        Bench bench = new Bench(targets, new Bench.Settings(runs, settle, countsFsyncs), stop, output);
+        List<Comparison> comparisons = new ArrayList<>();
+        for (Workload workload : workloads) {
+            comparisons.addAll(bench.run(workload));
+        }
+        return new Report(
+                command(),
+                startedAt,
+                machine,
+                runs,
+                targets.stream().map(Target::summary).toList(),
+                comparisons);
+    }
+
+    private String command() {
+        return spec.root().commandLine().getParseResult().expandedArgs().stream()
+                .map(word -> word.matches("[\\w./:=,-]+") ? word : "'" + word.replace("'", "'\\''") + "'")
+                .collect(Collectors.joining(" ", "kepler ", ""));
+    }
+
+    private String machine() throws IOException {
+        return Amounts.of(Runtime.getRuntime().availableProcessors(), "core", "cores") + ", "
+                + System.getProperty("os.name") + " " + System.getProperty("os.arch") + ", Java "
+                + System.getProperty("java.version") + ", --dir on "
+                + Files.getFileStore(parent).type();
+    }
+
+    private void publish(Report report, Output output) throws IOException {
+        output.result(report::asText, () -> JsonReport.of(report));
+        if (jsonFile.isPresent()) {
+            Files.writeString(jsonFile.get(), JsonReport.of(report) + "\n");
+        }
+        if (htmlFile.isPresent()) {
+            Files.writeString(htmlFile.get(), HtmlReport.of(report));
+        }
+    }
+
+    /** Prints a failure instead of throwing it, because the other targets need their turn. */
+    private boolean cleanUp(Target target) throws InterruptedException {
+        try {
+            target.cleanUp();
+            return true;
+        } catch (IOException failure) {
+            environment.err().println("kepler bench: " + Visible.text(String.valueOf(failure.getMessage())));
+            return false;
+        }
     }
 }

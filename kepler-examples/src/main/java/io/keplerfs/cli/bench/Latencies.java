@@ -1,29 +1,22 @@
 package io.keplerfs.cli.bench;
 
-import java.util.Arrays;
+import java.util.stream.LongStream;
 
-/** Computes exact percentiles of durations. */
-final class Latencies {
-    private final long[] sortedNanos;
-
-    Latencies(long[] nanos) {
-        if (nanos.length == 0) {
-            throw new IllegalArgumentException("percentiles need at least one duration");
+/** Exact percentiles by nearest rank. One is NaN if there are too few requests for it, such as 999 for p99.9. */
+record Latencies(double p50Millis, double p99Millis, double p999Millis, double maxMillis) {
+    static Latencies of(LongStream nanos) {
+        long[] sorted = nanos.sorted().toArray();
+        if (sorted.length == 0) {
+            return new Latencies(Double.NaN, Double.NaN, Double.NaN, Double.NaN);
         }
-        sortedNanos = nanos.clone();
-        Arrays.sort(sortedNanos);
+        return new Latencies(
+                sorted[(sorted.length - 1) / 2] / 1e6,
+                exceededByOneIn(100, sorted),
+                exceededByOneIn(1000, sorted),
+                sorted[sorted.length - 1] / 1e6);
     }
 
-    /**
-     * Returns the percentile by nearest rank, in milliseconds.
-     *
-     * @param percent more than 0, at most 100
-     */
-    double percentileMillis(double percent) {
-        if (percent <= 0 || percent > 100) {
-            throw new IllegalArgumentException("percentile " + percent + " must be more than 0 and at most 100");
-        }
-        int rank = (int) Math.ceil(percent / 100 * sortedNanos.length);
-        return sortedNanos[Math.max(1, rank) - 1] / 1e6;
+    private static double exceededByOneIn(int requests, long[] sorted) {
+        return sorted.length < requests ? Double.NaN : sorted[sorted.length - 1 - sorted.length / requests] / 1e6;
     }
 }

@@ -16,7 +16,7 @@ public final class Conversions {
     private Conversions() {}
 
     /** Converts a duration such as {@code 500ms}, {@code 15s}, {@code 2m} or {@code 1h}. */
-    static final class TimeConverter implements ITypeConverter<Duration> {
+    public static final class TimeConverter implements ITypeConverter<Duration> {
         private static final Pattern TIME = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
         @Override

@@ -30,6 +30,11 @@ public final class WorkDirectory implements AutoCloseable {
                 : new WorkDirectory(Files.createTempDirectory(prefix), true);
     }
 
+    /** Creates a new directory inside the parent, and leaves everything else there alone. */
+    public static WorkDirectory inside(Path parent, String prefix, boolean keep) throws IOException {
+        return new WorkDirectory(Files.createTempDirectory(Files.createDirectories(parent), prefix), !keep);
+    }
+
     public Path path() {
         return path;
     }

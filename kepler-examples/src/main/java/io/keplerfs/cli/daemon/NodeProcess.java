@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -29,10 +30,16 @@ public final class NodeProcess implements AutoCloseable {
      * @param log file to which the output of the process is appended
      */
     public static NodeProcess start(Map<String, String> settings, String maxHeap, Path log) throws IOException {
+        return start(Optional.empty(), List.of("-Xmx" + maxHeap), settings, log);
+    }
+
+    /** Starts {@code kepler node} with these options of the JVM, and from another jar if one is given. */
+    public static NodeProcess start(Optional<Path> jar, List<String> jvmOptions, Map<String, String> settings, Path log)
+            throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("-Xmx" + maxHeap);
-        String classPath = System.getProperty("java.class.path");
+        command.addAll(jvmOptions);
+        String classPath = jar.map(Path::toString).orElse(System.getProperty("java.class.path"));
         if (classPath.endsWith(".jar") && !classPath.contains(File.pathSeparator)) {
             command.addAll(List.of("-jar", classPath));
         } else {

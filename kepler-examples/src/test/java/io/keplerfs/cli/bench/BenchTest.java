@@ -1,71 +1,197 @@
 package io.keplerfs.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.gson.JsonObject;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import io.keplerfs.cli.Terminal;
-import io.keplerfs.cli.Terminal.Result;
-import java.util.stream.LongStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BenchTest {
+    private static final String SHORT = " time=1ms warmup=0s";
+
     private final Terminal terminal = new Terminal();
+    private FakeS3 s3;
 
-    @Test
-    void percentilesAreExact() {
-        Latencies latencies = new Latencies(
-                LongStream.rangeClosed(1, 100).map(i -> i * 1_000_000).toArray());
+    @TempDir
+    private Path directory;
 
-        assertThat(latencies.percentileMillis(50)).isEqualTo(50);
-        assertThat(latencies.percentileMillis(99)).isEqualTo(99);
-        assertThat(latencies.percentileMillis(99.5)).isEqualTo(100);
-        assertThat(latencies.percentileMillis(100)).isEqualTo(100);
-        assertThat(new Latencies(new long[] {5_000_000}).percentileMillis(1)).isEqualTo(5);
-        assertThatThrownBy(() -> latencies.percentileMillis(0)).hasMessageContaining("0.0");
-        assertThatThrownBy(() -> new Latencies(new long[0])).hasMessageContaining("at least one");
+    @BeforeEach
+    void startServer() throws IOException {
+        s3 = new FakeS3();
+    }
+
+    @AfterEach
+    void stopServer() {
+        s3.close();
+    }
+
+    private Terminal.Result bench(String workload, String... more) {
+        return terminal.run(
+                Stream.concat(Stream.of("bench", "--runs=1", "-w", workload, "-t", s3.target()), Stream.of(more))
+                        .toArray(String[]::new));
     }
 
     @Test
-    void figuresAreNameValueUnit() {
-        assertThat(new Figure("put_rate", 12.3456, "MB/s")).hasToString("put_rate: 12.346 MB/s");
-        assertThat(new Figure("files", 20, "files")).hasToString("files: 20 files");
+    void targetsTakeTurnsAndAnotherOneBeginsEachRun() {
+        Terminal.Result result = terminal.run(
+                "bench",
+                "--runs=2",
+                "-w",
+                "1kB ops=put files=1",
+                "-t",
+                s3.target() + " name=a",
+                "-t",
+                s3.target() + " name=b");
+
+        assertThat(result.err()
+                        .lines()
+                        .filter(line -> line.contains("put"))
+                        .map(line -> line.replaceAll("  put.* (.):.*", " $1")))
+                .containsExactly("warm-up a", "warm-up b", "run 1/2 b", "run 1/2 a", "run 2/2 a", "run 2/2 b");
+        assertThat(result.out()).contains("a/b", "closed loop");
     }
 
     @Test
-    void aRunningClusterIsMeasuredThroughItsAddress() {
-        Result result =
-                terminal.run("bench", "--url=http://x:1", "--size=1", "--small-count=20", "--clients=1,4", "--quiet");
+    void theJsonLeavesOutWhatWasNotMeasured() {
+        Terminal.Result result = bench("300kB files=4 clients=2" + SHORT, "--json");
 
-        assertThat(result.exitCode()).isZero();
-        assertThat(terminal.connectedTo()).containsExactly("http://x:1");
-        assertThat(result.lines())
-                .allMatch(line -> line.matches("[a-z0-9_]+: [0-9.]+ [A-Za-z/]+"))
-                .anyMatch(line -> line.startsWith("put_large_rate: "))
-                .anyMatch(line -> line.startsWith("get_large_cpu: "))
-                .anyMatch(line -> line.startsWith("put_small_c1_rate: "))
-                .anyMatch(line -> line.startsWith("get_small_c4_p99: "))
-                .anyMatch(line -> line.startsWith("heap_used: "))
-                .noneMatch(line -> line.startsWith("start_to_ready: "));
+        assertThat(result.exitCode()).as(result.toString()).isZero();
+        JsonArray steps = JsonParser.parseString(result.out()).getAsJsonObject().getAsJsonArray("steps");
+        assertThat(steps)
+                .extracting(step -> step.getAsJsonObject().get("operation").getAsString())
+                .containsExactly("put", "get", "list", "delete");
+        assertThat(result.out())
+                .contains("mb_per_second", "names_per_second", "p50_ms")
+                .doesNotContain("NaN", "cpu_seconds_per_gb", "fsyncs", "p99", "firstSpeedShare");
+        assertThat(s3.stored).isEmpty();
     }
 
     @Test
-    void anOwnClusterIsStartedMeasuredAndClosed() {
-        Result result = terminal.run("bench", "--nodes=3", "--size=1", "--small-count=5", "--clients=2", "--json");
+    void aListingFollowsItsPages() {
+        AtomicInteger names = new AtomicInteger();
+        s3.onList = keys -> {
+            names.addAndGet(keys.size());
+            return keys;
+        };
 
-        JsonObject figures = JsonParser.parseString(result.out()).getAsJsonObject();
-        assertThat(figures.getAsJsonObject("start_to_ready").get("unit").getAsString())
-                .isEqualTo("s");
-        assertThat(terminal.nodes()).hasSize(3).allMatch(node -> node.isClosed());
+        assertThat(bench("1B ops=list files=7 rate=1000 time=4ms warmup=0s").exitCode())
+                .isZero();
+        assertThat(names).hasValue(3 + 3 + 1 + 3);
+    }
+
+    @Test
+    void foreignFilesStayAndOwnOnesGoEvenIfTheirPutsFailed() throws IOException {
+        s3.stored.put("/theirs", new byte[0]);
+        s3.stored.put("/theirs/bench-0/file", new byte[1]);
+        s3.failingPuts.set(2);
+        Path foreign = Files.writeString(directory.resolve("notes.txt"), "mine");
+
+        Terminal.Result result = terminal.run(
+                "bench",
+                "--runs=1",
+                "--dir=" + directory,
+                "-w",
+                "1kB files=9" + SHORT,
+                "-t",
+                s3.target() + " bucket=theirs");
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.out()).containsOnlyOnce(" failed.").contains("2 requests failed", "503");
+        assertThat(s3.stored).containsOnlyKeys("/theirs", "/theirs/bench-0/file");
+        assertThat(directory.toFile().listFiles()).containsExactly(foreign.toFile());
+    }
+
+    @Test
+    void oneWrongBitIsAnError() {
+        s3.onGet = bytes -> {
+            bytes[299_999] ^= 1;
+            return bytes;
+        };
+
+        assertThat(bench("300kB ops=get files=1" + SHORT).out()).contains("came back changed at byte 299999");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--nodes=2", "--size=0", "--small-size=0", "--small-count=0", "--clients=0", "--clients=x"})
-    void whatCannotBeMeasuredIsRefused(String option) {
-        assertThat(terminal.run("bench", option).exitCode()).isEqualTo(2);
+    @CsvSource({"99, with 99 bytes instead of 100", "101, changed at byte 100"})
+    void aWrongLengthIsAnError(int length, String message) {
+        s3.onGet = bytes -> Arrays.copyOf(bytes, length);
+
+        assertThat(bench("100B ops=get files=1" + SHORT).out()).contains(message);
+    }
+
+    @Test
+    void aListingThatLacksOrRepeatsANameIsAnError() {
+        s3.onList = keys -> keys.subList(0, 1);
+        assertThat(bench("1B ops=list files=2" + SHORT).out()).contains("has 1 names instead of 2");
+
+        s3.onList = keys -> List.of(keys.get(0), keys.get(0));
+        assertThat(bench("1B ops=list files=2" + SHORT).out()).contains("the listing has bench-");
+    }
+
+    @Test
+    void theHtmlReportLoadsNothingAndShowsNoSecret() throws IOException {
+        Path page = directory.resolve("report.html");
+        terminal.with("B_AWS_ACCESS_KEY_ID", "key-b").with("B_AWS_SECRET_ACCESS_KEY", "very-secret");
+
+        bench("1kB ops=put files=2" + SHORT, "-t", s3.target() + " env=B_ name=<script>", "--html=" + page);
+
+        assertThat(s3.authorizations).isNotEmpty().allMatch(header -> header.contains("Credential=key-b/"));
+        assertThat(Files.readString(page))
+                .contains("<svg", "class=bar ", "&lt;script&gt;", "kepler bench --runs=1")
+                .doesNotContain("<script", "src=", "href=", "url(", "NaN", "very-secret");
+    }
+
+    @Test
+    void aServerThatNeverAnswersEndsTheBenchmark() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Terminal.Result result =
+                    terminal.run("bench", "--timeout=1ms", "--url=http://127.0.0.1:" + silent.getLocalPort());
+
+            assertThat(result.exitCode()).isEqualTo(1);
+            assertThat(result.err()).contains("cannot create the bucket", "no answer within");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-w=0B",
+                "-w=4XB",
+                "-w=1B clients=0",
+                "-w=1B client=1",
+                "-w=1B ops=get",
+                "-w=1B ops=put,copy",
+                "-w=1B time=5",
+                "-w=1B time=0s",
+                "-w=1B rate=1 rate=2",
+                "-t=ftp",
+                "-t=s3",
+                "-t=s3 url=http://a:b@c",
+                "-t=http url=http://a pids=x",
+                "-t=s3 url=http://a bucket=a/b",
+                "-t=local jar=/no/such.jar",
+                "-t=embedded",
+                "--runs=0",
+                "--html=/no/such/report.html"
+            })
+    void whatCannotBeMeasuredIsRefusedBeforeANodeStarts(String option) {
+        assertThat(terminal.run("bench", "-t=embedded", option).exitCode()).isEqualTo(2);
         assertThat(terminal.nodes()).isEmpty();
     }
 }

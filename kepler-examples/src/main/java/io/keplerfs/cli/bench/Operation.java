@@ -1,0 +1,23 @@
+package io.keplerfs.cli.bench;
+
+import java.util.Locale;
+
+/** The steps of a run, in their order. */
+enum Operation {
+    PUT,
+    GET,
+    LIST,
+    DELETE;
+
+    String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    boolean writes() {
+        return this == PUT || this == DELETE;
+    }
+
+    boolean movesContent() {
+        return this == PUT || this == GET;
+    }
+}

@@ -1,0 +1,96 @@
+package io.keplerfs.cli.bench;
+
+import io.keplerfs.Consistency;
+import io.keplerfs.cli.console.Amounts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What the clients do, whatever API they call.
+ *
+ * @param description the line from which it was read
+ * @param sizeBytes size of each file
+ * @param operations the steps that are measured, in their order
+ * @param clients number of concurrent puts, gets or deletes
+ * @param listers number of concurrent listings
+ * @param files number of files that a run writes. 0 means as many as fit into the time
+ * @param rate requests per second of all clients together. 0 means a closed loop
+ * @param time duration of a step
+ * @param warmUp duration of a step in the warm-up
+ * @param consistency of gets and listings. S3 has no such choice
+ */
+record Workload(
+        Description description,
+        long sizeBytes,
+        List<Operation> operations,
+        int clients,
+        int listers,
+        int files,
+        int rate,
+        Duration time,
+        Duration warmUp,
+        Consistency consistency) {
+    /** Each client is a thread with two buffers. */
+    private static final int MAX_CLIENTS = 1000;
+
+    private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,8})(?:B?|([kKMG])(i?)B)");
+
+    static Workload parse(String text) {
+        Description line = new Description(text);
+        line.allowOnly("ops", "clients", "listers", "files", "rate", "time", "warmup", "consistency");
+        Workload workload = new Workload(
+                line,
+                size(line),
+                operations(line),
+                line.number("clients", 1, MAX_CLIENTS),
+                line.number("listers", 1, MAX_CLIENTS),
+                line.number("files", 0, Pace.MAX_REQUESTS),
+                line.number("rate", 0, Pace.MAX_REQUESTS),
+                line.time("time", Duration.ofSeconds(5)),
+                line.time("warmup", Duration.ofSeconds(Timings.FIRST_SECONDS)),
+                Consistency.parse(line.text("consistency").orElse("quorum")));
+        if (workload.time.isZero()) {
+            throw line.invalid("time must be more than 0");
+        }
+        if (workload.files == 0 && !workload.operations.contains(Operation.PUT)) {
+            throw line.invalid("without put, files=N must say how many files to write beforehand");
+        }
+        return workload;
+    }
+
+    private static long size(Description line) {
+        Matcher size = SIZE.matcher(line.firstWord());
+        if (!size.matches()) {
+            throw line.invalid("a workload begins with a size such as 100B, 4KiB, 1MB or 1GB");
+        }
+        int power = size.group(2) == null ? 0 : 1 + "KMG".indexOf(size.group(2).toUpperCase(Locale.ROOT));
+        return Long.parseLong(size.group(1)) * (long) Math.pow("i".equals(size.group(3)) ? 1024 : 1000, power);
+    }
+
+    private static List<Operation> operations(Description line) {
+        List<String> words = line.list("ops", ",");
+        List<Operation> chosen = Stream.of(Operation.values())
+                .filter(operation -> words.isEmpty() || words.contains(operation.word()))
+                .toList();
+        if (chosen.size() < words.size()) {
+            throw line.invalid("ops takes put, get, list and delete, each at most once");
+        }
+        return chosen;
+    }
+
+    int clientsOf(Operation operation) {
+        return operation == Operation.LIST ? listers : clients;
+    }
+
+    /** Returns a heading such as {@code put 4KiB, 32 clients, closed loop}. */
+    String title(Operation operation) {
+        return operation.word() + " " + description.firstWord() + ", "
+                + Amounts.of(clientsOf(operation), "client", "clients")
+                + (consistency == Consistency.LOCAL && !operation.writes() ? ", consistency=local" : "")
+                + (rate == 0 ? ", closed loop" : ", " + rate + " requests a second");
+    }
+}

@@ -1,0 +1,88 @@
+package io.keplerfs.cli.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** An S3 server in memory that can misbehave. It sends bodies in chunks, and three names on a page. */
+final class FakeS3 implements AutoCloseable {
+    /** Buckets and files by their paths. */
+    final NavigableMap<String, byte[]> stored = new ConcurrentSkipListMap<>();
+
+    final Set<String> authorizations = ConcurrentHashMap.newKeySet();
+    volatile UnaryOperator<byte[]> onGet = UnaryOperator.identity();
+    volatile UnaryOperator<List<String>> onList = UnaryOperator.identity();
+
+    /** This many puts of files take effect and are answered with 503. */
+    final AtomicInteger failingPuts = new AtomicInteger();
+
+    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+
+    FakeS3() throws IOException {
+        server.createContext("/", this::handle);
+        server.start();
+    }
+
+    String target() {
+        return "s3 url=http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        authorizations.addAll(exchange.getRequestHeaders().getOrDefault("Authorization", List.of()));
+        String path = exchange.getRequestURI().getPath();
+        String query = exchange.getRequestURI().getQuery();
+        byte[] body = exchange.getRequestBody().readAllBytes();
+        switch (exchange.getRequestMethod()) {
+            case "PUT" -> {
+                stored.put(path, body);
+                exchange.sendResponseHeaders(body.length > 0 && failingPuts.getAndDecrement() > 0 ? 503 : 200, -1);
+            }
+            case "DELETE" -> {
+                stored.remove(path);
+                exchange.sendResponseHeaders(204, -1);
+            }
+            default -> {
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody()
+                        .write(query == null ? onGet.apply(stored.get(path).clone()) : list(path + "/", query));
+            }
+        }
+        exchange.close();
+    }
+
+    private byte[] list(String bucket, String query) {
+        Map<String, String> parameters = Stream.of(query.split("&"))
+                .map(pair -> pair.split("="))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        List<String> keys =
+                stored.tailMap(bucket + parameters.getOrDefault("continuation-token", ""), false).keySet().stream()
+                        .filter(path -> path.startsWith(bucket + parameters.get("prefix")))
+                        .map(path -> path.substring(bucket.length()))
+                        .limit(3)
+                        .toList();
+        String next = keys.size() < 3 ? "" : "<NextContinuationToken>" + keys.get(2) + "</NextContinuationToken>";
+        return onList.apply(keys).stream()
+                .map(key -> "<Key>" + key + "</Key>")
+                .collect(Collectors.joining("", next, ""))
+                .getBytes(UTF_8);
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}
