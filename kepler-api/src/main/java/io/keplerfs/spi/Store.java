@@ -345,9 +345,6 @@ public interface Store extends AutoCloseable {
         /** Number of tasks that copy a chunk to one of these nodes, due or not. Stops counting at {@code most}. */
         long copiesQueued(Set<NodeId> targets, long most);
 
-        /** The uploads that this node coordinates. */
-        List<UploadRow> uploads();
-
         /** Pending writes of one register, oldest first. */
         List<PendingWriteRow> pendingWrites(RegisterKey key);
 
@@ -452,12 +449,6 @@ public interface Store extends AutoCloseable {
 
         /** Makes every task that is due later due at this time. */
         void makeAllDue(long nowMillis);
-
-        /** Inserts or replaces by id. */
-        void putUpload(UploadRow upload);
-
-        /** Removes an upload. Nothing happens if there is none. */
-        void removeUpload(VersionId id);
 
         /** Inserts or replaces by (key, id). */
         void putPendingWrite(PendingWriteRow intent);

@@ -191,7 +191,7 @@ record ReferenceTable(SqlConnection sql, DigestTable digests) {
     int removeDropped(long untilMillis, int limit) {
         return sql.update(
                 "DELETE FROM chunk_refs WHERE (chunk_id, upload_id) IN (SELECT chunk_id, upload_id FROM chunk_refs"
-                        + " WHERE state = 'DROPPED' AND since <= ? LIMIT ?)",
+                        + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?)",
                 untilMillis,
                 limit);
     }

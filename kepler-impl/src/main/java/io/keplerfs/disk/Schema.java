@@ -20,7 +20,6 @@ import java.util.List;
  * files_aside        registers kept from an ownership that has ended, for operators only
  * peers              members of earlier runs; last_seen = when the row was written
  * replication_queue  tasks for other nodes
- * uploads            writes that this node coordinates
  * intents            fast writes that are durable here and not delivered
  * settings           small named values, among them the id of the cluster
  * digests            sums over files and chunk_refs, drawn at {@link DigestTable}; files.cell = the cell where a register is
@@ -199,6 +198,9 @@ final class Schema {
     /** Adds a checksum to pending writes. The step also keeps out releases that cannot read the hash of inline content. */
     private static final List<String> PENDING_CHECKSUMS = List.of("ALTER TABLE intents ADD COLUMN checksum BLOB");
 
+    /** The owners of their chunks find the uploads that were in this table, by the age of their references. */
+    private static final List<String> NO_UPLOADS = List.of("DROP TABLE uploads");
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -211,7 +213,8 @@ final class Schema {
             UNREFERENCED_QUARANTINE,
             LIVE_REFERENCES,
             CHECKSUMS,
-            PENDING_CHECKSUMS);
+            PENDING_CHECKSUMS,
+            NO_UPLOADS);
 
     private Schema() {}
 

@@ -14,7 +14,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
@@ -171,11 +170,6 @@ class SqlSnapshot implements Store.Snapshot {
     @Override
     public final long copiesQueued(Set<NodeId> targets, long most) {
         return tables().queue().copies(targets, most);
-    }
-
-    @Override
-    public final List<UploadRow> uploads() {
-        return tables().uploads().all();
     }
 
     @Override

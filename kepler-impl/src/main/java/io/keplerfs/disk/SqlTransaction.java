@@ -11,7 +11,6 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -198,16 +197,6 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
     @Override
     public void makeAllDue(long nowMillis) {
         writable().queue().makeAllDue(nowMillis);
-    }
-
-    @Override
-    public void putUpload(UploadRow upload) {
-        writable().uploads().put(upload);
-    }
-
-    @Override
-    public void removeUpload(VersionId id) {
-        writable().uploads().remove(id);
     }
 
     @Override

@@ -7,7 +7,7 @@ record Tables(
         ChunkTable chunks,
         ReferenceTable references,
         QueueTable queue,
-        UploadTable uploads,
+
         PendingWriteTable pendingWrites,
         PeerTable peers,
         SettingTable settings,
@@ -20,7 +20,6 @@ record Tables(
                 new ChunkTable(sql, digests),
                 new ReferenceTable(sql, digests),
                 new QueueTable(sql),
-                new UploadTable(sql),
                 new PendingWriteTable(sql),
                 new PeerTable(sql),
                 new SettingTable(sql),

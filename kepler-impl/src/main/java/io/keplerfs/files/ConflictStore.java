@@ -13,14 +13,13 @@ import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,6 +93,13 @@ final class ConflictStore {
      * Whether the upload stored a version that is kept as the loser of a conflict. Its references must stay as long. Fails if the
      * answer is unknown.
      */
+    CompletableFuture<Boolean> keepsUpload(RegisterKey file, VersionId version, VersionId upload) {
+        return find(file.bucket(), file.key(), version, TIMEOUT)
+                .thenApply(found -> found.filter(record -> Manifest.isOf(record.loser(), upload))
+                        .isPresent());
+    }
+
+    /** The same for a reference, which does not name its version. Lists the conflicts of the file, so it asks more nodes. */
     CompletableFuture<Boolean> keepsUpload(RegisterKey file, VersionId upload) {
         return keepsUpload(file.bucket(), file.key(), upload, ConflictRecord.prefixOf(file.bucket()));
     }
@@ -177,36 +183,17 @@ final class ConflictStore {
      * @return whether there was one
      */
     CompletableFuture<Boolean> drop(String bucket, String key, VersionId loser, VersionId tombstoneId) {
-        AtomicReference<@Nullable ConflictRecord> dropped = new AtomicReference<>();
+        AtomicBoolean existed = new AtomicBoolean();
         Change tombstone = current -> {
-            dropped.set(current.absent() ? null : ConflictRecord.fromBytes(current.payload()));
+            existed.set(!current.absent());
             return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
         };
         return change(ConflictRecord.registerOf(bucket, key, loser), tombstoneId, tombstone)
-                .thenCompose(done -> {
-                    ConflictRecord record = dropped.get();
-                    return record == null
-                            ? CompletableFuture.completedFuture(false)
-                            : releaseUpload(bucket, key, record).thenApply(released -> true);
-                });
+                .thenApply(done -> existed.get());
     }
 
     CompletableFuture<Boolean> drop(String bucket, String key, VersionId loser) {
         return node.newId().thenCompose(id -> drop(bucket, key, loser, id));
-    }
-
-    /** Has the register asked a little later whether the chunks of the loser can go. A delivery may be under way. */
-    private CompletableFuture<Void> releaseUpload(String bucket, String key, ConflictRecord record) {
-        Manifest loser = record.manifest();
-        if (!loser.hasChunks()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        UploadRow upload =
-                new UploadRow(loser.upload(), bucket, key, node.loop().time().millis());
-        return node.store().write(tables -> {
-            tables.putUpload(upload);
-            return null;
-        });
     }
 
     /**

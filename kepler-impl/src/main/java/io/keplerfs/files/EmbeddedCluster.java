@@ -82,7 +82,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
                 repair,
                 links,
                 new AsyncCalls(node.calls(), callbacks));
-        replacedVersions.start(node, services.conflicts());
+        replacedVersions.start(node, services);
     }
 
     private EmbeddedCluster(

@@ -31,8 +31,7 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
                     .require(bucket, options.timeout())
                     .thenCompose(
                             record -> services.writer().checkConditionEarly(record.registerOf(bucket, key), options))
-                    .thenCompose(holds -> services.joiner().requireUpdatedMembers(options.timeout()))
-                    .thenCompose(updated -> node.newId())
+                    .thenCompose(holds -> node.newId())
                     .thenCompose(id -> services.partUploads().create(bucket, key, id, layout, options))
                     .thenApply(name -> get(key, name.id()));
         });

@@ -11,7 +11,6 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Priority;
-import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -121,10 +120,11 @@ final class FastWriteReupload {
     /** Tells the owners that the upload of a delivered write is committed, so that they need not ask. */
     void confirm(RegisterValue value) {
         if (!value.absent() && Manifest.of(value).hasChunks()) {
-            VersionId upload = Manifest.of(value).upload();
+            Manifest manifest = Manifest.of(value);
             node.views()
                     .ownership()
-                    .ifPresent(ownership -> node.chunkHandoff().confirm(upload, ownership.allMembers()));
+                    .map(ownership -> ChunkOwners.of(ChunkOwners.partitionsOf(manifest), ownership))
+                    .ifPresent(owners -> node.chunkHandoff().references().confirm(manifest.upload(), owners));
         }
     }
 }

@@ -15,7 +15,6 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
@@ -231,9 +230,13 @@ final class FastWrites {
             recentOverwrites.add(pending.id());
             tables.removePendingWrite(key, pending.id());
             // Its delivery may be under way. So the register is asked a little later whether its chunks can go.
-            FastWriteReferences.of(RegisterValue.decode(pending.value()))
-                    .ifPresent(upload -> tables.putUpload(new UploadRow(
-                            upload, key.bucket(), key.key(), node.loop().time().millis())));
+            ChunkedVersion.in(key, RegisterValue.decode(pending.value()))
+                    .ifPresent(old -> tables.enqueue(ReleaseTask.ended(
+                            node.queue(),
+                            key,
+                            old.id(),
+                            old.manifest(),
+                            node.loop().time().millis())));
         });
     }
 
@@ -283,7 +286,7 @@ final class FastWrites {
 
     private QueueRow task(RegisterKey key, VersionId version) {
         byte[] id = new WireWriter().register(key).version(version).toBytes();
-        return node.queue().task(INTENT, id, node.rpc().self(), 0, "fast write");
+        return node.queue().ownTask(INTENT, id, "fast write");
     }
 
     private CompletableFuture<Void> deliver(QueueRow task) {

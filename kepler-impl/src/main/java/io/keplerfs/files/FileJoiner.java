@@ -14,17 +14,13 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.WriteFateResult;
-import io.keplerfs.replication.StoredChunkPins;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -39,9 +35,6 @@ final class FileJoiner {
     private final FileWriter writer;
     private final AsyncSemaphore turns =
             new AsyncSemaphore(MOST_RUNNING, "this node joins " + MOST_RUNNING + " files already");
-
-    /** Members that have shown that they can read joined files. */
-    private final Set<NodeId> updated = ConcurrentHashMap.newKeySet();
 
     FileJoiner(NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, FileWriter writer) {
         this.node = node;
@@ -59,17 +52,16 @@ final class FileJoiner {
 
     /** @param options with a version id */
     CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
-        return requireUpdatedMembers(options.timeout())
-                .thenCompose(all -> pieces.size() == 1
-                        ? find(pieces.get(0), options.timeout())
-                                .thenCompose(source -> copy(bucket, key, source, options))
-                        : write(
-                                bucket,
-                                key,
-                                options,
-                                join -> addAll(join, pieces, options.timeout()),
-                                FileWriter.CommitGate.OPEN))
-                .thenCompose(file -> options.isRetry() ? asStored(file, options.timeout()) : completedFuture(file))
+        CompletableFuture<FileInfo> written = pieces.size() == 1
+                ? find(pieces.get(0), options.timeout()).thenCompose(source -> copy(bucket, key, source, options))
+                : write(
+                        bucket,
+                        key,
+                        options,
+                        join -> addAll(join, pieces, options.timeout()),
+                        FileWriter.CommitGate.OPEN);
+        return written.thenCompose(
+                        file -> options.isRetry() ? asStored(file, options.timeout()) : completedFuture(file))
                 .exceptionallyCompose(failure ->
                         options.isRetry() && CompletionFailures.unwrap(failure) instanceof NotFoundException gone
                                 ? earlierAttempt(bucket, key, options, gone)
@@ -187,27 +179,5 @@ final class FileJoiner {
                         new StoredRange(register, value.id(), manifest, piece.offset(), piece.offset() + length))
                 : failedFuture(new InvalidRequestException(name + " has " + manifest.sizeBytes()
                         + " bytes, too few for " + length + " bytes from offset " + piece.offset()));
-    }
-
-    /** Fails during a rolling update. A node of an earlier release could neither read a joined file nor list its bucket. */
-    CompletableFuture<Void> requireUpdatedMembers(Duration timeout) {
-        return node.ownership(timeout)
-                .thenCompose(ownership -> CompletableFuture.allOf(ownership.allMembers().stream()
-                        .filter(member ->
-                                !updated.contains(member) && node.rpc().reachable(member))
-                        .map(this::requireUpdated)
-                        .toArray(CompletableFuture[]::new)));
-    }
-
-    private CompletableFuture<Void> requireUpdated(NodeId member) {
-        return StoredChunkPins.areKnownTo(node.rpc(), member).thenCompose(known -> {
-            if (known.orElse(false)) {
-                updated.add(member);
-            }
-            return known.orElse(true)
-                    ? completedFuture(null)
-                    : failedFuture(new UnavailableException(node.rpc().nameOf(member)
-                            + " runs a release without copies and uploads in parts. Update it first"));
-        });
     }
 }

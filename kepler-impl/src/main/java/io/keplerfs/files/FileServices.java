@@ -53,8 +53,8 @@ record FileServices(
         ManifestCommitter committer = new ManifestCommitter(node, manifestCatchUp);
         ConflictStore conflicts = new ConflictStore(node, versions, committer, events);
         FastWrites fastWrites = new FastWrites(node, clock, conflicts, seenVersions);
-        RegisterUploadNeedCheck uploadNeedCheck = new RegisterUploadNeedCheck(node, buckets, conflicts);
-        RunningUploads uploads = new RunningUploads(node, buckets, clock, conflicts);
+        RunningUploads uploads = new RunningUploads(node, clock);
+        RegisterUploadNeedCheck uploadNeedCheck = new RegisterUploadNeedCheck(node, buckets, conflicts, uploads);
         FileWriter writer = new FileWriter(node, versions, buckets, uploads, committer, fastWrites);
         FileJoiner joiner = new FileJoiner(node, versions, buckets, writer);
         Lister lister = new Lister(node, buckets);
@@ -73,15 +73,15 @@ record FileServices(
                 committer,
                 fastWrites,
                 uploadNeedCheck,
-                new ManifestVersionChunks(node, versions, conflicts),
+                new ManifestVersionChunks(node),
                 new Semaphore(MOST_WORKER_UPLOADS),
                 conflicts,
                 new FormerClusterFiles(node, clock, committer, fastWrites));
     }
 
-    /** Starts the work on unfinished uploads, pending writes and conflicts of earlier runs. Called once, on the loop. */
+    /** Starts the work on pending writes and conflicts of earlier runs. Called once, on the loop. */
     void start() {
-        uploads.start();
+
         fastWrites.start();
         conflicts.start();
         partSweep.start();

@@ -3,19 +3,16 @@ package io.keplerfs.files;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.OwnerSets;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.replication.DiskUsageRpc;
-import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -31,29 +28,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Puts and deletes files. Thread-safe. */
-final class FileWriter {
-    private final NodeContext node;
-    private final CurrentVersionReader versions;
-    private final BucketCatalog buckets;
-    private final RunningUploads uploads;
-    private final ManifestCommitter committer;
-    private final FastWrites fastWrites;
-
-    FileWriter(
-            NodeContext node,
-            CurrentVersionReader versions,
-            BucketCatalog buckets,
-            RunningUploads uploads,
-            ManifestCommitter committer,
-            FastWrites fastWrites) {
-        this.node = node;
-        this.versions = versions;
-        this.buckets = buckets;
-        this.uploads = uploads;
-        this.committer = committer;
-        this.fastWrites = fastWrites;
-    }
-
+record FileWriter(
+        NodeContext node,
+        CurrentVersionReader versions,
+        BucketCatalog buckets,
+        RunningUploads uploads,
+        ManifestCommitter committer,
+        FastWrites fastWrites) {
     /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
     CompletableFuture<FileInfo> put(String bucket, String key, UploadSource source, PutOptions options) {
         int inlineLimit = node.limits().inlineLimitBytes();
@@ -83,39 +64,14 @@ final class FileWriter {
         }
     }
 
-    /**
-     * Puts a file in chunks. These are the stages: find the bucket, check the condition, record the upload on this node's disk,
-     * store the chunks on their owners, commit the manifest.
-     */
+    /** Puts a file in chunks. {@link ChunkedPut#run} lists the stages. */
     CompletableFuture<FileInfo> putChunks(
             String bucket,
             String key,
             PutOptions options,
             Function<Upload, CompletableFuture<Manifest>> storeChunks,
             CommitGate gate) {
-        return bucket(bucket, options).thenCompose(record -> {
-            RegisterKey register = record.registerOf(bucket, key);
-            return checkConditionEarly(register, options)
-                    .thenCompose(holds -> version(options.version()))
-                    .thenCompose(version -> uploads.open(bucket, key, options)
-                            .thenCompose(upload -> orAbandon(
-                                    upload,
-                                    storeChunks
-                                            .apply(upload)
-                                            .thenCompose(manifest -> gate.pass(version, manifest)
-                                                    .thenApply(ballots -> new ChunkedPut(
-                                                            register, version, upload, manifest, ballots))))))
-                    // The point of no return. A put that fails before it leaves nothing behind. After it the file may
-                    // appear, even if this node crashes or the caller stops waiting.
-                    .thenCompose(put -> options.durability() == Durability.FAST ? put.commitHere() : put.commit());
-        });
-    }
-
-    private <T> CompletableFuture<T> orAbandon(Upload upload, CompletableFuture<T> stage) {
-        return stage.exceptionallyCompose(failure -> {
-            uploads.abandon(upload);
-            return CompletableFuture.failedFuture(failure);
-        });
+        return new ChunkedPut(this, options, storeChunks, gate).run(bucket, key);
     }
 
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
@@ -133,92 +89,6 @@ final class FileWriter {
                                         Manifest.tokenOf(current),
                                         null)))
                         .orElseGet(() -> CompletableFuture.completedFuture(null)));
-    }
-
-    /** The commit of a file whose chunks are stored. */
-    private final class ChunkedPut {
-        private final RegisterKey register;
-        private final VersionId version;
-        private final Upload upload;
-        private final Manifest manifest;
-        private final BallotWindow ballots;
-        private final PutOptions options;
-
-        ChunkedPut(RegisterKey register, VersionId version, Upload upload, Manifest manifest, BallotWindow allowed) {
-            this.register = register;
-            this.version = version;
-            this.upload = upload;
-            this.manifest = manifest;
-            this.ballots = allowed.and(uploads.commitBallots(manifest.upload()));
-            this.options = upload.options();
-        }
-
-        /** Makes the manifest durable on this node only. {@link FastWrites} delivers it to its owners later. */
-        CompletableFuture<FileInfo> commitHere() {
-            VersionId id = upload.pin().upload();
-            return upload.hints(manifest)
-                    .thenCompose(hints -> fastWrites.write(
-                            register,
-                            version,
-                            options.isRetry(),
-                            new Change.Write(manifest.toBytes(), false),
-                            tables -> RunningUploads.close(tables, id, hints)))
-                    .exceptionallyCompose(failure -> {
-                        uploads.resolveLater(upload);
-                        return CompletableFuture.failedFuture(failure);
-                    })
-                    .thenApply(value -> {
-                        uploads.finished(id);
-                        return fastInfo(register, manifest, value, upload.owners());
-                    });
-        }
-
-        /** Makes the manifest the newest version of its register, then records which owners still lack chunks. */
-        CompletableFuture<FileInfo> commit() {
-            return commitManifest(register, version, manifest, ballots, options)
-                    .exceptionallyCompose(
-                            failure -> CompletableFuture.failedFuture(outcome(CompletionFailures.unwrap(failure))))
-                    .thenCompose(done -> upload.hints(manifest)
-                            .thenCompose(hints -> recordHints(done, hints))
-                            .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                                    outcome(ManifestCommitter.notRecorded(version, failure))))
-                            .thenApply(pending -> {
-                                int copies = Math.min(
-                                        upload.fewestCopies(), done.acked().size());
-                                return manifest.info(register, version)
-                                        .withReceipt(receipt(options, done, copies, upload.owners(), pending));
-                            }));
-        }
-
-        /** Only a refusal by the register proves that the chunks are not needed. */
-        private Throwable outcome(@Nullable Throwable failure) {
-            if (failure instanceof UnavailableException || failure instanceof PreconditionFailedException) {
-                uploads.abandon(upload);
-                return failure;
-            }
-            uploads.resolveLater(upload);
-            return failure instanceof IndeterminateException maybe
-                    ? maybe
-                    : new IndeterminateException(
-                            "the outcome of the commit of version " + version + " is unknown (" + failure
-                                    + "). It may still appear. Repeating it is safe",
-                            version,
-                            failure);
-        }
-
-        /** Completes with the owners that lack chunks, once a hint for each of them is durable. */
-        private CompletableFuture<Set<NodeId>> recordHints(ChangeResult.Done done, List<QueueRow> hints) {
-            Set<NodeId> pending = new TreeSet<>(upload.hintedOwners());
-            hints.forEach(hint -> pending.add(hint.target()));
-            CompletableFuture<Void> recorded = CompletableFuture.completedFuture(null);
-            if (Manifest.isOf(done.value(), upload.pin().upload())) {
-                recorded = uploads.committed(upload, hints);
-            } else {
-                // An earlier try of this write was committed, with chunks of its own, or a later write has replaced it.
-                uploads.resolveLater(upload);
-            }
-            return recorded.thenApply(durable -> pending);
-        }
     }
 
     /** Puts a small file, which is stored within its manifest. */
@@ -279,7 +149,7 @@ final class FileWriter {
                                 null)));
     }
 
-    private CompletableFuture<BucketRecord> bucket(String bucket, PutOptions options) {
+    CompletableFuture<BucketRecord> bucket(String bucket, PutOptions options) {
         return options.durability() == Durability.FAST
                 ? buckets.requireLocal(bucket, options.timeout())
                 : buckets.require(bucket, options.timeout());
@@ -290,7 +160,7 @@ final class FileWriter {
         return chosen.map(CompletableFuture::completedFuture).orElseGet(node::newId);
     }
 
-    private CompletableFuture<ChangeResult.Done> commitManifest(
+    CompletableFuture<ChangeResult.Done> commitManifest(
             RegisterKey register, VersionId version, Manifest manifest, BallotWindow ballots, PutOptions options) {
         return committer
                 .commit(
@@ -309,7 +179,7 @@ final class FileWriter {
         return fastWrites.overwritten(register, done.value()).thenApply(noted -> done);
     }
 
-    private static Receipt receipt(
+    static Receipt receipt(
             PutOptions options,
             ChangeResult.Done done,
             int copies,
@@ -323,7 +193,7 @@ final class FileWriter {
         return new Receipt(options.durability(), copies, List.copyOf(owners), List.copyOf(pending));
     }
 
-    private FileInfo fastInfo(RegisterKey register, Manifest manifest, RegisterValue value, Set<NodeId> chunkOwners) {
+    FileInfo fastInfo(RegisterKey register, Manifest manifest, RegisterValue value, Set<NodeId> chunkOwners) {
         Set<NodeId> pending = new TreeSet<>(chunkOwners);
         node.views().ownersOf(register).sets().forEach(pending::addAll);
         List<NodeId> owners = List.copyOf(pending);

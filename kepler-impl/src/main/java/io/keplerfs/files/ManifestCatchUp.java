@@ -34,6 +34,9 @@ final class ManifestCatchUp {
 
     /** Records durably that these owners lack the newest value. Thread-safe. */
     CompletableFuture<Void> hint(RegisterKey key, Collection<NodeId> owners, String reason) {
+        if (owners.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         byte[] id = new WireWriter().register(key).toBytes();
         long epoch = node.views().ownership().map(o -> o.newest().epoch()).orElse(0L);
         List<QueueRow> tasks = owners.stream()

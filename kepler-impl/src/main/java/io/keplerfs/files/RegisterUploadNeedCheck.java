@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.repair.UploadNeedCheck;
@@ -14,18 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Decides by registers, conflicts and this node's unfinished work whether an upload is needed. Thread-safe. */
-final class RegisterUploadNeedCheck implements UploadNeedCheck {
+record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, ConflictStore conflicts, RunningUploads uploads)
+        implements UploadNeedCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private final NodeContext node;
-    private final BucketCatalog buckets;
-    private final ConflictStore conflicts;
-
-    RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, ConflictStore conflicts) {
-        this.node = node;
-        this.buckets = buckets;
-        this.conflicts = conflicts;
-    }
 
     @Override
     public CompletableFuture<Verdict> judge(Pin pin) {
@@ -37,7 +29,19 @@ final class RegisterUploadNeedCheck implements UploadNeedCheck {
 
     private CompletableFuture<Verdict> ask(Pin pin) {
         return buckets.requireEvenDeleted(pin.bucket(), TIMEOUT)
-                .thenCompose(bucket -> resolve(bucket.registerOf(pin.bucket(), pin.key()), pin.upload()));
+                .thenCompose(bucket -> read(bucket.registerOf(pin.bucket(), pin.key()), pin.upload()));
+    }
+
+    /** Most uploads are needed, and a read proves that without an fsync. */
+    private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
+        return node.registers().read(key, TIMEOUT).thenCompose(result -> {
+            if (!(result instanceof ReadResult.Value found)) {
+                return CompletableFuture.completedFuture(Verdict.UNKNOWN);
+            }
+            return Manifest.isOf(found.value(), upload)
+                    ? CompletableFuture.completedFuture(Verdict.NEEDED)
+                    : resolve(key, upload);
+        });
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
@@ -55,8 +59,7 @@ final class RegisterUploadNeedCheck implements UploadNeedCheck {
 
     @Override
     public Predicate<VersionId> neededHere(Store.Snapshot tables) {
-        Set<VersionId> needed = new HashSet<>();
-        tables.uploads().forEach(upload -> needed.add(upload.id()));
+        Set<VersionId> needed = new HashSet<>(uploads.ids());
         tables.pendingWrites((String) null).forEach(pending -> {
             RegisterValue value = RegisterValue.decode(pending.value());
             if (!value.absent()) {

@@ -1,19 +1,23 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Sets;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.ReplacedValueListener;
+import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.replication.UploadState;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Views;
 import io.keplerfs.wire.MalformedMessageException;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,18 +30,16 @@ import org.slf4j.LoggerFactory;
  * Releases the references of replaced versions. Every owner of a register queues a task in the same transaction in which it
  * replaces one version by another. So no crash of a coordinator can leave the chunks of the old version behind.
  *
- * <pre>
- * queue task "replaced"  id: register | uuid upload | uuid version     target: this node
- * </pre>
- *
  * <p>An owner that has replaced a version does not know whether the new one was chosen, nor whether the old one ever was. An old
- * version that was not chosen may still be, after any time. So the task asks first whether the old upload was committed, and then
+ * version that was not chosen may still be, after any time. So the task first asks the owners of its chunks whether it was committed, and then
  * reads the register. If it was committed, and the register now holds another version, it can never come back, and all its references
  * are released. The same is true if the current version was built on it. In any other case {@code OldReferenceCheck} decides.
  */
 public final class ReplacedVersionCleanup implements ReplacedValueListener {
-    private static final String REPLACED = "replaced";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** Time for the confirmation of a version that was replaced at once. */
+    private static final Duration FIRST_DELAY = Duration.ofMillis(500);
     /** The owners run the same task one after the other. Usually the first has done the work when the others look. */
     private static final Duration RANK_DELAY = Duration.ofSeconds(20);
 
@@ -54,36 +56,34 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
     }
 
     /** Starts to run the tasks. */
-    void start(NodeContext node, ConflictStore conflicts) {
-        queue.handle(REPLACED, task -> new Cleanup(node, conflicts, task).run());
-        queue.markOptional(REPLACED);
+    void start(NodeContext node, FileServices services) {
+        queue.handle(
+                ReleaseTask.REPLACED, row -> Cleanup.of(node, services, row).thenCompose(Cleanup::afterReplacement));
+        queue.handle(ReleaseTask.ENDED, row -> Cleanup.of(node, services, row).thenCompose(Cleanup::afterLastAttempt));
+        queue.markOptional(ReleaseTask.REPLACED, ReleaseTask.ENDED);
     }
 
     @Override
     public void replaced(Store.Transaction tables, RegisterKey key, RegisterValue before, RegisterValue after) {
-        if (before.absent() || !BucketRecord.holdsManifest(key)) {
-            return;
-        }
-        Manifest old;
-        boolean same;
         try {
-            old = Manifest.of(before);
-            same = Manifest.isOf(after, old.upload());
+            ChunkedVersion.in(key, before)
+                    .flatMap(old -> task(old, after))
+                    .ifPresent(task ->
+                            tables.enqueue(task.delayedBy(FIRST_DELAY.plus(RANK_DELAY.multipliedBy(rank(key))))));
         } catch (MalformedMessageException unreadable) {
             // The accept must not fail because of this. A version that cannot be read keeps its chunks.
             log.warn("a replaced version of {} cannot be read, its chunks stay: {}", key, unreadable.getMessage());
-            return;
         }
-        if (!old.hasChunks() || same) {
-            return;
+    }
+
+    private Optional<QueueRow> task(ChunkedVersion old, RegisterValue after) {
+        if (!old.isLoser()) {
+            return Optional.of(ReleaseTask.replaced(queue, old.file(), old.id(), old.manifest()));
         }
-        byte[] id = new WireWriter()
-                .register(key)
-                .version(old.upload())
-                .version(before.id())
-                .toBytes();
-        QueueRow task = queue.task(REPLACED, id, rpc.self(), 0, "version replaced");
-        tables.enqueue(task.delayedBy(RANK_DELAY.multipliedBy(rank(key))));
+        boolean dropped = after.absent() && !after.isNone();
+        return dropped
+                ? Optional.of(ReleaseTask.ended(queue, old.file(), old.id(), old.manifest(), after.millis()))
+                : Optional.empty();
     }
 
     private int rank(RegisterKey key) {
@@ -91,52 +91,66 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
         return sets.isEmpty() ? 0 : Math.max(0, sets.get(sets.size() - 1).indexOf(rpc.self()));
     }
 
-    /** Runs one task. */
-    private static final class Cleanup {
-        private final NodeContext node;
-        private final ConflictStore conflicts;
-        private final RegisterKey key;
-        private final VersionId upload;
-        private final VersionId version;
-
-        Cleanup(NodeContext node, ConflictStore conflicts, QueueRow task) {
-            this.node = node;
-            this.conflicts = conflicts;
-            WireReader id = new WireReader(task.id());
-            this.key = id.register();
-            this.upload = id.version();
-            this.version = id.version();
+    /** Runs one task, with the owners of its chunks. */
+    private record Cleanup(NodeContext node, FileServices services, ReleaseTask task, Set<NodeId> owners) {
+        static CompletableFuture<Cleanup> of(NodeContext node, FileServices services, QueueRow row) {
+            ReleaseTask task = ReleaseTask.of(row);
+            return node.loop().time().millis() < task.notBeforeMillis()
+                    ? failedFuture(new UnavailableException("upload " + task.upload() + " may still be delivered"))
+                    : node.ownership(TIMEOUT)
+                            .thenApply(
+                                    now -> new Cleanup(node, services, task, ChunkOwners.of(task.partitions(), now)));
         }
 
-        /** Releases the references of the upload if it was replaced for good. */
-        CompletableFuture<Void> run() {
-            return node.ownership(TIMEOUT).thenCompose(ownership -> {
-                Set<NodeId> members = ownership.allMembers();
-                // In this order: an upload that is committed after the register was read is its current version.
-                return node.chunkHandoff()
-                        .isConfirmed(upload, members)
-                        .thenCompose(committed -> node.registers()
-                                .read(key, TIMEOUT)
-                                .thenCompose(this::otherVersion)
-                                .thenCompose(other -> other.filter(value -> committed || value.descendsFrom(version))
-                                        .map(replaced -> node.chunkHandoff().release(upload, members))
-                                        .orElseGet(() -> CompletableFuture.completedFuture(null))));
-            });
+        CompletableFuture<Void> afterReplacement() {
+            // In this order: an upload that is committed after the register was read is its current version.
+            return node.chunkHandoff()
+                    .references()
+                    .states(task.upload(), owners)
+                    .thenCompose(states -> {
+                        if (states.values().stream().allMatch(UploadState.RELEASED::equals)) {
+                            return completedFuture(null);
+                        }
+                        boolean decided = !states.values().stream().allMatch(UploadState.UNKNOWN::equals);
+                        return node.registers().read(task.file(), TIMEOUT).thenCompose(result -> {
+                            if (!(result instanceof ReadResult.Value found)) {
+                                return noAnswer();
+                            }
+                            return decided || found.value().descendsFrom(task.version())
+                                    ? conclude(found.value(), owners)
+                                    : completedFuture(null);
+                        });
+                    });
         }
 
-        /** Completes with the current version if the upload is not needed. */
-        private CompletableFuture<Optional<RegisterValue>> otherVersion(ReadResult result) {
-            if (!(result instanceof ReadResult.Value found)) {
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException("the owners of " + key + " do not answer"));
-            }
-            RegisterValue current = found.value();
-            if (Manifest.isOf(current, upload)) {
-                return CompletableFuture.completedFuture(Optional.empty());
+        /** Asks the register with a full round, after which no old message can commit the upload any more. */
+        CompletableFuture<Void> afterLastAttempt() {
+            RegisterKey file = task.file();
+            // The node that took a fast write has its references, whether it owns the chunks or not.
+            Set<NodeId> holders = Sets.union(owners, Set.of(node.rpc().self()));
+            return services.buckets()
+                    .requireEvenDeleted(file.bucket(), TIMEOUT)
+                    .thenCompose(bucket -> node.registers()
+                            .resolve(bucket.registerOf(file.bucket(), file.key()), task.upload(), TIMEOUT))
+                    .thenCompose(result -> result instanceof WriteFateResult.Resolved resolved
+                            ? conclude(resolved.current(), holders)
+                            : noAnswer());
+        }
+
+        private CompletableFuture<Void> conclude(RegisterValue current, Set<NodeId> holders) {
+            if (Manifest.isOf(current, task.upload())) {
+                return node.chunkHandoff().references().confirm(task.upload(), holders);
             }
             // This must be asked last. A version is kept as a conflict before it is replaced. So a version that is not
             // kept now was not kept when the register was read.
-            return conflicts.keepsUpload(key, upload).thenApply(kept -> kept ? Optional.empty() : Optional.of(current));
+            return services.conflicts()
+                    .keepsUpload(task.file(), task.version(), task.upload())
+                    .thenCompose(kept ->
+                            kept ? completedFuture(null) : node.chunkHandoff().release(task.upload(), holders));
+        }
+
+        private CompletableFuture<Void> noAnswer() {
+            return failedFuture(new IllegalStateException("the owners of " + task.file() + " do not answer"));
         }
     }
 }

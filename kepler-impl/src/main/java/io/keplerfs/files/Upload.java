@@ -40,6 +40,9 @@ final class Upload {
     private final List<PendingCopy> pending = new ArrayList<>();
     private final Set<NodeId> hintedOwners = new TreeSet<>();
     private final Set<NodeId> owners = new TreeSet<>();
+    /** Every node that may have a reference, also of chunks that never became durable. */
+    private final Set<NodeId> asked = new TreeSet<>();
+
     private CompletableFuture<Void> hintsDurable = completedFuture(null);
     private int fewestCopies = Integer.MAX_VALUE;
 
@@ -59,7 +62,9 @@ final class Upload {
         CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> withOwnership(
                 ownership -> node.chunkWriter().write(hash, bytes, pin, options.durability(), ownership)));
         senders.removeIf(CompletableFuture::isDone);
-        senders.add(write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null));
+        senders.add(write.thenApply(this::noteAsked)
+                .thenCompose(ChunkWrite::finished)
+                .handle((done, failure) -> null));
         return write;
     }
 
@@ -74,7 +79,7 @@ final class Upload {
     private List<ChunkRef> noteDurable(List<ChunkRef> chunks, Map<ChunkId, ChunkWrite> writes) {
         List<ChunkRef> others = new ArrayList<>();
         for (ChunkRef chunk : new LinkedHashSet<>(chunks)) {
-            ChunkWrite write = Objects.requireNonNull(writes.get(chunk.id()));
+            ChunkWrite write = noteAsked(Objects.requireNonNull(writes.get(chunk.id())));
             if (write.durable().isDone()) {
                 note(chunk, write);
             } else {
@@ -82,6 +87,12 @@ final class Upload {
             }
         }
         return others;
+    }
+
+    private ChunkWrite noteAsked(ChunkWrite write) {
+        asked.addAll(write.acked());
+        asked.addAll(write.lacking());
+        return write;
     }
 
     private <T> CompletableFuture<T> withOwnership(Function<Ownership, T> request) {
@@ -115,7 +126,7 @@ final class Upload {
     private void flushPending() {
         pending.removeIf(copy -> copy.write().lacking().isEmpty());
         if (pending.size() >= MOST_PENDING / 2) {
-            queue(pendingHints());
+            queue(hintsFor(pending));
             pending.clear();
         }
     }
@@ -123,13 +134,14 @@ final class Upload {
     private CompletableFuture<Void> queue(List<QueueRow> tasks) {
         hintsDurable = CompletableFuture.allOf(
                 hintsDurable, node.durableUnlessDiskHangs(node.queue().add(tasks)));
-        tasks.forEach(task -> hintedOwners.add(task.target()));
+        tasks.stream().map(QueueRow::target).forEach(hintedOwners::add);
+        asked.addAll(hintedOwners);
         return hintsDurable;
     }
 
-    private List<QueueRow> pendingHints() {
+    private List<QueueRow> hintsFor(List<PendingCopy> copies) {
         List<QueueRow> tasks = new ArrayList<>();
-        for (PendingCopy copy : pending) {
+        for (PendingCopy copy : copies) {
             Set<NodeId> lacking = copy.write().lacking();
             int have = copy.write().acked().size();
             Priority priority = Priority.ofCopiesLeft(have, have + lacking.size());
@@ -138,23 +150,47 @@ final class Upload {
         return tasks;
     }
 
-    /** The owners whose hints are durable. Called after {@link #hints}. */
-    Set<NodeId> hintedOwners() {
-        return hintedOwners;
+    /** The owners that may still lack a chunk. */
+    Set<NodeId> lackingOwners() {
+        Set<NodeId> lacking = new TreeSet<>(hintedOwners);
+        pending.forEach(copy -> lacking.addAll(copy.write().lacking()));
+        return lacking;
     }
 
     /**
-     * Hints that bring every owner the chunks it still lacks. Completes with the hints for the transaction that ends the upload, when
-     * all others are durable. That transaction must stay short. Thread-safe.
+     * Begins to queue hints for the owners that lack a chunk. An owner that is still storing it gets a hint only if it fails or
+     * stays slow, and nobody waits for that hint. Nearly every put has such an owner.
      */
-    CompletableFuture<List<QueueRow>> hints(Manifest manifest) {
-        return hintNewOwners(manifest)
+    void hintLacking() {
+        List<PendingCopy> missed = new ArrayList<>();
+        for (PendingCopy copy : pending) {
+            ChunkWrite write = copy.write();
+            if (write.awaited().isDone() || !write.lacking().stream().allMatch(node.rpc()::reachable)) {
+                missed.add(copy);
+            } else {
+                write.awaited().thenRun(() -> node.queue().add(hintsFor(List.of(copy))));
+            }
+        }
+        queue(hintsFor(missed));
+    }
+
+    /** Completes when the hints of {@link #hintLacking} are durable, and those for new owners. Thread-safe. */
+    CompletableFuture<Void> awaitHints(Manifest manifest) {
+        return hintNewOwners(manifest).thenComposeAsync(hinted -> hintsDurable, node.loop()::execute);
+    }
+
+    /**
+     * Completes with the hints for the transaction that stores a fast write, when all others are durable. That transaction must
+     * stay short. Thread-safe.
+     */
+    CompletableFuture<List<QueueRow>> hintsOfFastWrite(Manifest manifest) {
+        return awaitHints(manifest)
                 .thenComposeAsync(
-                        hinted -> {
-                            List<QueueRow> last = pendingHints();
+                        durable -> {
+                            List<QueueRow> last = hintsFor(pending);
                             return last.size() > ReplicationQueue.ADDED_TOGETHER
-                                    ? queue(last).thenApply(durable -> List.<QueueRow>of())
-                                    : hintsDurable.thenApply(durable -> last);
+                                    ? queue(last).thenApply(queued -> List.<QueueRow>of())
+                                    : completedFuture(last);
                         },
                         node.loop()::execute);
     }
@@ -186,12 +222,14 @@ final class Upload {
         return fewestCopies;
     }
 
-    /** Completes when no chunk is under way any more. Called after the upload was stored or has failed. Thread-safe. */
-    CompletableFuture<Void> sendersDone() {
-        CompletableFuture<Void> done = new CompletableFuture<>();
+    /** The upload will never be committed. Releases its references as soon as no chunk is under way any more. Thread-safe. */
+    void abandon() {
         node.loop()
-                .execute(() -> CompletableFuture.allOf(senders.toArray(CompletableFuture[]::new))
-                        .thenAccept(done::complete));
-        return done;
+                .execute(() -> node.loop()
+                        .when(CompletableFuture.allOf(senders.toArray(CompletableFuture[]::new)), (sent, never) -> {
+                            // A fast write is stored here, whether this node is an owner or not.
+                            asked.add(node.rpc().self());
+                            node.chunkHandoff().release(pin.upload(), asked);
+                        }));
     }
 }

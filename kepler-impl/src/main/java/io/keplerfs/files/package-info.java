@@ -7,7 +7,7 @@
  *
  * <pre>
  * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)
- *   chunks     → FileWriter.putChunks (the stages in order) → RunningUploads.open → StreamChunker → Upload → ChunkWriter (package replication)
+ *   chunks     → ChunkedPut.run (the stages in order) → RunningUploads.begin → StreamChunker → Upload → ChunkWriter (package replication)
  *   commit     → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
  *
@@ -22,7 +22,7 @@
  *   stream     → ChunkStream → FileRangeReader → ChunkOffsets (finds the chunk) → ChunkFetcher (package replication)
  *
  * delete   EmbeddedBucket → FileWriter.delete → ManifestCommitter → Registers.change (writes a tombstone)
- *   chunks     AcceptorServer, at each owner of the register → ReplacedVersionCleanup → ChunkHandoff.release
+ *   chunks     AcceptorServer, at each owner of the register → ReleaseTask → ReplacedVersionCleanup → ChunkHandoff.release
  *              → an hour later GarbageCollector (package repair)
  *
  * merge    FormerClusterFiles (reads the registers of a former cluster) → FastWrites → Registers.change

@@ -15,7 +15,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
@@ -248,11 +247,6 @@ class MemorySnapshot implements Store.Snapshot {
                 .filter(task -> task.priority() != Priority.SMALL && targets.contains(task.target()))
                 .limit(most)
                 .count();
-    }
-
-    @Override
-    public final List<UploadRow> uploads() {
-        return List.copyOf(tables().uploads.values());
     }
 
     @Override

@@ -7,7 +7,6 @@ import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -26,7 +25,7 @@ final class MemoryTables {
     final NavigableMap<ChunkId, StoredBytes> chunks = new TreeMap<>();
     final ReferenceIndex references = new ReferenceIndex();
     final QueueIndex queue = new QueueIndex();
-    final NavigableMap<VersionId, UploadRow> uploads = new TreeMap<>();
+
     final NavigableMap<PendingWriteId, PendingWriteRow> pendingWrites = new TreeMap<>();
     final NavigableMap<NodeId, MemberInfo> peers = new TreeMap<>();
     final NavigableMap<String, byte[]> settings = new TreeMap<>();

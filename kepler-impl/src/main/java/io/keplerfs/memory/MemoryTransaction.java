@@ -14,7 +14,6 @@ import io.keplerfs.spi.Reference.State;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -189,16 +188,6 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
         due(null, Long.MAX_VALUE, Integer.MAX_VALUE).stream()
                 .filter(task -> task.nextAttemptMillis() > nowMillis)
                 .forEach(task -> enqueue(task.dueAt(nowMillis)));
-    }
-
-    @Override
-    public void putUpload(UploadRow upload) {
-        put(tables().uploads, upload.id(), upload);
-    }
-
-    @Override
-    public void removeUpload(VersionId id) {
-        remove(tables().uploads, id);
     }
 
     @Override

@@ -219,7 +219,7 @@ public final class NodeParts {
                 antiEntropy::compareAgain);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
         ManifestAudit audit = new ManifestAudit(
-                repair, cluster.versionChunks(), retention, queue::waiting, referenceFetcher::completeEpoch);
+                repair, cluster.versionChunks(), cluster.uploadNeedCheck(), retention, queue::waiting);
         Scrub scrub = new Scrub(repair, retention, bandwidth::bytesPerSecond);
         repairServer = new RepairControlServer(
                 repair, queue, bandwidth, List.of(queueJob, audit, scrub, antiEntropy), listeners::tell);

@@ -142,7 +142,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
             WireReader head = new WireReader(request.head());
             Server server = servers.get(head.u8());
             if (server == null) {
-                responder.fail(UNKNOWN_KIND);
+                responder.fail("this node has a version without this request");
             } else {
                 server.handle(from, head, request.body(), responder);
             }

@@ -44,7 +44,7 @@ record AuditProgress(
     }
 
     /** @param last register of the page, null on the last page */
-    AuditProgress page(@Nullable RegisterKey last, int moreVersions, long moreBytes, long nowMillis) {
+    AuditProgress page(@Nullable RegisterKey last, int moreVersions, long moreBytes, int moreFound, long nowMillis) {
         boolean ended = last == null;
         return new AuditProgress(
                 startedMillis,
@@ -53,20 +53,7 @@ record AuditProgress(
                 last,
                 versions + moreVersions,
                 bytes + moreBytes,
-                found,
-                versionsBefore,
-                bytesBefore);
-    }
-
-    AuditProgress foundMore(long more) {
-        return new AuditProgress(
-                startedMillis,
-                finishedMillis,
-                running,
-                cursor,
-                versions,
-                bytes,
-                found + more,
+                found + moreFound,
                 versionsBefore,
                 bytesBefore);
     }

@@ -47,7 +47,7 @@ public final class GarbageCollector {
     private final RetentionTimes retention;
     private final PlantedRepairBug bug;
     private final ReferenceFetcher references;
-    private final OldReferenceCheck referenceCheck;
+
     private final Runnable copiesLost;
 
     private boolean running;
@@ -94,7 +94,7 @@ public final class GarbageCollector {
         this.retention = retention;
         this.copiesLost = copiesLost;
         this.bug = bug;
-        this.referenceCheck = new OldReferenceCheck(node, needCheck, retention);
+
         this.survey = new OwnerSurvey(node, holdings, bug);
         this.surplusCopies =
                 new SurplusCopyCollector(node, survey, needCheck, retention.surplusCopy(), bytesPerSecond, bug);
@@ -108,7 +108,7 @@ public final class GarbageCollector {
     }
 
     private void pass() {
-        referenceCheck.pass();
+
         if (running) {
             return;
         }
@@ -169,10 +169,7 @@ public final class GarbageCollector {
     private CompletableFuture<Integer> emptyTrash() {
         long now = loop.time().millis();
         Duration kept = store.usage().isNearlyFull() ? retention.trashWhenNearlyFull() : retention.trash();
-        // Files before rows: on a disk too full to write a row, deleting files makes room.
-        return store.purge(now - kept.toMillis())
-                .thenCompose(purged -> store.write(tables -> tables.removeDroppedReferences(
-                        now - retention.droppedUpload().toMillis(), HoldingsRpc.MAX_CHUNKS * 10)));
+        return store.purge(now - kept.toMillis());
     }
 
     /**

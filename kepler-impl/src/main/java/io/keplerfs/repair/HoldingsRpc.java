@@ -114,6 +114,7 @@ public final class HoldingsRpc {
         this.rpc = rpc;
         this.store = store;
         this.referencesEpoch = referencesEpoch;
+        new CopyCheckRpc(rpc, store, referencesEpoch);
         rpc.serve(MessageKind.CHUNK_HELD, this::answer);
     }
 

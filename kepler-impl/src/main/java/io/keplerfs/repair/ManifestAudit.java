@@ -1,7 +1,6 @@
 package io.keplerfs.repair;
 
 import io.keplerfs.loop.Loop;
-import io.keplerfs.repair.VersionCopyCheck.Need;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -11,19 +10,18 @@ import io.keplerfs.values.RepairJob;
 import io.keplerfs.view.View;
 import io.keplerfs.wire.MalformedMessageException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the manifests on this node with what the owners of their chunks hold, and has missing copies and references added.
- * Confined to the loop.
+ * Walks over the manifests on this node. A {@link VersionAudit} renews the references of each, and has missing copies added. The
+ * references that no walk renews grow old, and {@link OldReferenceCheck} examines them. Confined to the loop.
  *
  * <p>A round begins once in {@link RetentionTimes#audit}. It deletes nothing, and reports chunks that no node has any more. The owners
  * of a register take turns, one in each round, so that the work is done once and every owner's tables are compared in time.
@@ -34,8 +32,11 @@ public final class ManifestAudit implements PausableJob {
     private static final String SETTING = "audit";
     /** Registers read at a time, about 10 MB with the largest inline files. */
     private static final int PAGE = 200;
-    /** Between two batches. 10 million small files take some hours, so that requests come first. */
-    private static final Duration PAUSE = Duration.ofMillis(250);
+    /** Versions that are audited at the same time. Their renewals share messages. */
+    private static final int BATCH = 32;
+
+    /** Between two batches, so that requests come first. A week is still enough for 100 million files in chunks. */
+    private static final Duration PAUSE = Duration.ofMillis(100);
     /** Retry interval while ownership is moving, the disk fails or the queue is long. */
     private static final Duration WAIT = Duration.ofSeconds(5);
     /** The audit waits for a longer queue, which may hold the very copies that it would find missing. */
@@ -49,50 +50,34 @@ public final class ManifestAudit implements PausableJob {
     private final VersionChunks versionChunks;
     private final RetentionTimes retention;
     private final LongSupplier queued;
-    private final VersionCopyCheck copyCheck;
+    private final AuditRpc rpc;
+    private final OldReferenceCheck oldReferences;
 
     private AuditProgress round = AuditProgress.never(0);
     private boolean loaded;
     private boolean paused;
     /** Whether a step is running or scheduled. */
     private boolean stepping;
-    /** The registers being checked, null between two pages. */
-    private @Nullable Page currentPage;
 
     private long rateSinceNanos;
     private long rateFromBytes;
 
-    /** One part of the chunks of one version. */
-    private record Part(VersionChunks.Version version, int number) {}
-
-    /**
-     * Some registers that are being checked.
-     *
-     * @param last register, null on the last page
-     * @param versions how many of them this node checks in this round
-     * @param bytes their length
-     * @param parts of their chunk lists, still to be read
-     * @param needs still to be compared with the owners
-     */
-    private record Page(@Nullable RegisterKey last, int versions, long bytes, Deque<Part> parts, Deque<Need> needs) {}
-
-    /**
-     * @param queued number of tasks in the replication queue
-     * @param referencesEpoch epoch of the newest view for which this node has read references
-     */
+    /** @param queued number of tasks in the replication queue */
     public ManifestAudit(
             RepairContext node,
             VersionChunks versionChunks,
+            UploadNeedCheck needCheck,
             RetentionTimes retention,
-            LongSupplier queued,
-            LongSupplier referencesEpoch) {
+            LongSupplier queued) {
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
         this.versionChunks = versionChunks;
         this.retention = retention;
         this.queued = queued;
-        this.copyCheck = new VersionCopyCheck(node, new CopyCheckRpc(node.rpc(), store, referencesEpoch));
+        this.oldReferences = new OldReferenceCheck(node, needCheck, retention);
+        this.rpc = new AuditRpc(node.rpc(), store);
+        rpc.serve();
     }
 
     /** Resumes the round of an earlier run, and begins new rounds when they are due. Call once, on the loop. */
@@ -110,6 +95,7 @@ public final class ManifestAudit implements PausableJob {
                             - loop.random()
                                     .nextLong(Math.max(1, retention.audit().toMillis())));
             loaded = true;
+            oldReferences.start();
             resetRate();
             if (stored == null) {
                 save();
@@ -210,45 +196,43 @@ public final class ManifestAudit implements PausableJob {
         View view = node.settledView().orElse(null);
         if (view == null || queued.getAsLong() > LONG_QUEUE) {
             stepAfter(WAIT);
-        } else if (currentPage == null) {
-            readPage(view);
         } else {
-            gather(currentPage, view);
+            readPage(view);
         }
     }
 
     private void readPage(View view) {
         RegisterKey cursor = round.cursor();
         loop.when(store.read(tables -> tables.registersAfter(cursor, PAGE)), (rows, failure) -> {
-            if (rows == null) {
+            if (rows == null || paused) {
                 stepAfter(WAIT);
-                return;
+            } else {
+                audit(nextBatch(rows, view), view);
             }
-            currentPage = pageOf(rows, view);
-            step();
         });
     }
 
-    private Page pageOf(List<RegisterRow> rows, View view) {
+    /** @param last the last register that the batch covers, null at the end of the round */
+    private record Batch(
+            List<VersionChunks.Version> versions, @Nullable RegisterKey last) {}
+
+    private Batch nextBatch(List<RegisterRow> rows, View view) {
         long youngest = loop.time().millis() - retention.unreferenced().toMillis();
-        Deque<Part> parts = new ArrayDeque<>();
-        int versions = 0;
-        long bytes = 0;
+        List<VersionChunks.Version> versions = new ArrayList<>();
         for (RegisterRow row : rows) {
-            if (!row.live() || !isOwnTurn(row.key(), view)) {
-                continue;
+            if (row.live() && isOwnTurn(row.key(), view)) {
+                versionChunks
+                        .of(row)
+                        .filter(version -> version.writtenMillis() <= youngest)
+                        .ifPresent(versions::add);
             }
-            VersionChunks.Version version = versionChunks.of(row).orElse(null);
-            if (version != null && version.writtenMillis() <= youngest) {
-                versions++;
-                bytes += version.sizeBytes();
-                for (int part = 0; part < version.parts(); part++) {
-                    parts.add(new Part(version, part));
-                }
+            // A file with index chunks ends its batch, because it alone may need a hint for each of very many chunks.
+            if (versions.size() == BATCH || versions.stream().anyMatch(version -> version.parts() > 1)) {
+                return new Batch(versions, row.key());
             }
         }
-        RegisterKey last = rows.size() < PAGE ? null : rows.get(rows.size() - 1).key();
-        return new Page(last, versions, bytes, parts, new ArrayDeque<>());
+        return new Batch(
+                versions, rows.size() < PAGE ? null : rows.get(rows.size() - 1).key());
     }
 
     private boolean isOwnTurn(RegisterKey key, View view) {
@@ -257,54 +241,26 @@ public final class ManifestAudit implements PausableJob {
         return owners.get((int) (week % owners.size())).equals(node.self());
     }
 
-    /** Reads parts until there are enough needs for one batch. */
-    private void gather(Page page, View view) {
-        Part part =
-                page.needs().size() < CopyCheckRpc.MAX_QUESTIONS ? page.parts().poll() : null;
-        if (part == null) {
-            compare(page, view);
-            return;
-        }
-        loop.when(part.version().part(part.number()), (chunks, failure) -> {
-            if (chunks == null) {
-                log.warn(
-                        "audit: a part of the chunk list of {}/{} cannot be read now; its chunks are checked in the next round: {}",
-                        part.version().pin().bucket(),
-                        part.version().pin().key(),
-                        String.valueOf(failure));
-                round = round.foundMore(1);
-            } else {
-                chunks.forEach(chunk -> page.needs().add(new Need(part.version(), chunk)));
-            }
-            gather(page, view);
-        });
-    }
-
-    private void compare(Page page, View view) {
-        List<Need> batch = new ArrayList<>();
-        while (batch.size() < CopyCheckRpc.MAX_QUESTIONS && !page.needs().isEmpty()) {
-            batch.add(page.needs().remove());
-        }
-        if (batch.isEmpty()) {
-            endPage(page);
-            return;
-        }
-        loop.when(copyCheck.check(batch, view), (found, failure) -> {
+    private void audit(Batch batch, View view) {
+        CompletableFuture<Integer> all = batch.versions().stream()
+                .map(version -> new VersionAudit(node, rpc, version, view).run())
+                .reduce(CompletableFuture.completedFuture(0), (one, other) -> one.thenCombine(other, Integer::sum));
+        loop.when(all, (found, failure) -> {
             if (found == null) {
                 log.debug("audit: missing copies could not be queued, retrying: {}", String.valueOf(failure));
-                batch.forEach(page.needs()::addFirst);
                 stepAfter(WAIT);
-                return;
+            } else {
+                endBatch(batch, found);
             }
-            round = round.foundMore(found);
-            stepAfter(PAUSE);
         });
     }
 
-    private void endPage(Page page) {
+    private void endBatch(Batch batch, int found) {
+        long bytes = batch.versions().stream()
+                .mapToLong(VersionChunks.Version::sizeBytes)
+                .sum();
         round = round.page(
-                page.last(), page.versions(), page.bytes(), loop.time().millis());
-        currentPage = null;
+                batch.last(), batch.versions().size(), bytes, found, loop.time().millis());
         save();
         if (!round.running()) {
             log.info(

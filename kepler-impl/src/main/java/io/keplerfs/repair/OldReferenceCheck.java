@@ -18,15 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the register of each old reference whether its upload is still needed, and drops the references of dead uploads. Confined
- * to the loop.
+ * Examines the references of this node that nobody has renewed: intents older than a day, and others that two walks of the
+ * {@link ManifestAudit} have not renewed. It asks their registers, and drops those of dead uploads. Confined to the loop.
  *
  * <p>So a lost message leaks no chunk: the coordinator may have died before it committed, or this node may have missed a commit or
  * a release. A reference is dropped only after the register has ruled the upload out for good ({@link UploadNeedCheck}).
  */
 final class OldReferenceCheck {
-    /** Uploads checked at a time. Each takes two rounds with the owners of its register. */
-    static final int BATCH = 20;
+    /** Uploads checked at a time. A dead one takes three rounds with the owners of its register, and a listing of conflicts. */
+    private static final int BATCH = 32;
+
+    /** Between two batches while more references are due. */
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    /** Dropped references that are removed in one transaction of some milliseconds. */
+    private static final int REMOVED_TOGETHER = 1000;
     /** An undecided upload is skipped for this long, so that the next ones get their turn. */
     private static final Duration POSTPONE = Duration.ofMinutes(10);
 
@@ -39,7 +45,6 @@ final class OldReferenceCheck {
     private final UploadNeedCheck needCheck;
     private final RetentionTimes retention;
     private final Map<VersionId, Long> postponedUntilNanos = new HashMap<>();
-    private boolean running;
 
     OldReferenceCheck(RepairContext node, UploadNeedCheck needCheck, RetentionTimes retention) {
         this.node = node;
@@ -49,23 +54,43 @@ final class OldReferenceCheck {
         this.retention = retention;
     }
 
-    /** Checks the oldest references, unless an earlier pass is still running. */
-    void pass() {
-        if (running || node.views().ownership().isEmpty()) {
+    /** Call once, on the loop. */
+    void start() {
+        pass();
+        removeDropped();
+    }
+
+    private void pass() {
+        if (node.views().ownership().isEmpty()) {
+            loop.schedule(retention.checkEvery(), this::pass);
             return;
         }
-        running = true;
         long now = loop.time().millis();
         postponedUntilNanos.values().removeIf(until -> until - loop.nanoTime() <= 0);
         Set<VersionId> postponed = new HashSet<>(postponedUntilNanos.keySet());
-        loop.when(store.read(tables -> due(tables, now, postponed)), (pins, failure) -> {
-            List<CompletableFuture<Void>> checks = new ArrayList<>();
-            if (pins != null) {
-                pins.forEach(pin -> checks.add(check(pin)));
-            }
-            loop.when(
-                    CompletableFuture.allOf(checks.toArray(CompletableFuture[]::new)), (all, lost) -> running = false);
-        });
+        CompletableFuture<Boolean> anyDecided = store.read(tables -> due(tables, now, postponed))
+                .thenCompose(pins -> pins.stream()
+                        .map(this::check)
+                        .reduce(
+                                CompletableFuture.completedFuture(false),
+                                (one, other) -> one.thenCombine(other, Boolean::logicalOr)));
+        loop.when(
+                anyDecided,
+                (goOn, failure) ->
+                        loop.schedule(Boolean.TRUE.equals(goOn) ? PAUSE : retention.checkEvery(), this::pass));
+    }
+
+    /** Forgets references that were dropped so long ago that no late pin can come. Other writes get at least half of the time. */
+    private void removeDropped() {
+        long began = loop.nanoTime();
+        long until = loop.time().millis() - retention.droppedUpload().toMillis();
+        loop.when(
+                store.write(tables -> tables.removeDroppedReferences(until, REMOVED_TOGETHER)), (removed, failure) -> {
+                    boolean more = removed != null && removed == REMOVED_TOGETHER;
+                    loop.schedule(
+                            more ? Duration.ofNanos(loop.nanoTime() - began) : retention.checkEvery(),
+                            this::removeDropped);
+                });
     }
 
     private List<Pin> due(Store.Snapshot tables, long now, Set<VersionId> postponed) {
@@ -73,18 +98,20 @@ final class OldReferenceCheck {
         int enough = BATCH + postponed.size();
         due.addAll(tables.uploadsIn(
                 Reference.State.INTENT, now - retention.upload().toMillis(), enough));
-        due.addAll(tables.uploadsIn(Reference.State.REF, now - retention.audit().toMillis(), enough));
+        due.addAll(tables.uploadsIn(
+                Reference.State.REF, now - 2 * retention.audit().toMillis(), enough));
         due.removeIf(pin -> postponed.contains(pin.upload()));
         return due.subList(0, Math.min(BATCH, due.size()));
     }
 
-    private CompletableFuture<Void> check(Pin pin) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
+    /** Completes with whether the upload is decided. Never fails. */
+    private CompletableFuture<Boolean> check(Pin pin) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
         loop.when(needCheck.judge(pin).thenCompose(verdict -> apply(verdict, pin)), (decided, failure) -> {
             if (!Boolean.TRUE.equals(decided) && postponedUntilNanos.size() < MAX_POSTPONED) {
                 postponedUntilNanos.put(pin.upload(), loop.nanoTime() + POSTPONE.toNanos());
             }
-            done.complete(null);
+            done.complete(Boolean.TRUE.equals(decided));
         });
         return done;
     }
@@ -92,16 +119,18 @@ final class OldReferenceCheck {
     /** Returns whether the upload is decided. */
     private CompletableFuture<Boolean> apply(UploadNeedCheck.Verdict verdict, Pin pin) {
         return switch (verdict) {
-            case NEEDED -> UploadReferences.confirm(store, pin.upload()).thenApply(done -> true);
+            case NEEDED ->
+                UploadReferences.confirm(store, List.of(pin.upload())).thenApply(done -> true);
             case NOT_NEEDED -> {
                 log.info(
                         "dropping the references of upload {} of {}/{}: it was never committed, or it was replaced",
                         pin.upload(),
                         pin.bucket(),
                         pin.key());
-                yield node.releaseEverywhere(pin.upload())
-                        // Also here and now: this node may no longer be a member.
-                        .thenCompose(queued -> UploadReferences.release(store, pin.upload()))
+                // Every other node with such references finds them by itself.
+                yield node.handoff()
+                        .references()
+                        .release(pin.upload(), node.self())
                         .thenApply(done -> true);
             }
             case UNKNOWN -> CompletableFuture.completedFuture(false);

@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param trashWhenNearlyFull the same when the disk is nearly full ({@link io.keplerfs.spi.Store.Usage#isNearlyFull}); an
  *     unreferenced chunk is not kept for longer either
  * @param upload longest duration of an upload; the references of one that was not committed by then are checked
- * @param audit interval at which the references of committed uploads are compared with their registers
+ * @param audit interval at which a walk over the manifests renews their references
  * @param surplusCopy time for which a node keeps a copy after a view has settled in which it does not own the chunk
  * @param reconcileEvery interval between two of the 256 parts in which files are compared with rows
  * @param scrub time within which every chunk of this disk is hashed again

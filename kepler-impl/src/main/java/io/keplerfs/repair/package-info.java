@@ -10,8 +10,7 @@
  *                       ReferenceFetcher   reads the references of the earlier owners, before anything is collected
  *                       DrainCompletion    waits until the owners hold everything, then leaves the view
  *
- * collection            GarbageCollector → OldReferenceCheck → UploadNeedCheck (asks the register)
- *                                        → OwnerSurvey → HoldingsRpc (asks the other owners)
+ * collection            GarbageCollector → OwnerSurvey → HoldingsRpc (asks the other owners)
  *                                        → SurplusCopyCollector (copies on nodes that are no owners)
  *                       TombstoneSweep     removes old tombstones from the registers
  *
@@ -20,7 +19,8 @@
  *
  * disk damage           Scrub → CopyRecovery, ReadErrorRecheck
  *
- * manifests             ManifestAudit → VersionChunks (reads manifests), VersionCopyCheck → CopyCheckRpc (asks the owners)
+ * manifests             ManifestAudit → VersionChunks (reads manifests), VersionAudit → AuditRpc (asks the owners)
+ *                       OldReferenceCheck → UploadNeedCheck (asks the register about references that no audit has renewed)
  *
  * operators             RepairControlClient ··· RepairControlServer (on every member) → PausableJob: ReplicationQueueControl, AntiEntropy, Scrub, ManifestAudit
  *                       ChunkExplainer → HoldingsRpc
@@ -30,7 +30,7 @@
  * <p>A chunk dies in this order. Times are in {@link io.keplerfs.repair.RetentionTimes}.
  *
  * <ol>
- *   <li>Its file is overwritten or deleted, and {@code files.ReplacedVersionCleanup} has its references released on every node.
+ *   <li>Its file is overwritten or deleted, and {@code files.ReplacedVersionCleanup} has its references released at their owners.
  *       If a message is lost, {@code OldReferenceCheck} later finds the old reference and asks the register.
  *   <li>An hour later {@code GarbageCollector} asks the other owners. If a majority knows no live reference, the chunk
  *       moves to the trash. An upload of the same content still brings it back.

@@ -1,14 +1,12 @@
 package io.keplerfs.replication;
 
 import io.keplerfs.loop.CompletionFailures;
-import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
@@ -111,24 +109,5 @@ final class ChunkClient {
                     }
                     return CompletableFuture.completedFuture(answer.body());
                 });
-    }
-
-    /** Asks until the node has released all references of the upload. */
-    CompletableFuture<Void> unpin(NodeId to, VersionId upload) {
-        return rpc.call(to, Lane.CONTROL, ChunkMessages.about(MessageKind.UNPIN, upload), PIN_TIMEOUT)
-                .thenCompose(answer -> new WireReader(answer.head()).u8() == ChunkMessages.MORE_LEFT
-                        ? unpin(to, upload)
-                        : CompletableFuture.completedFuture(null));
-    }
-
-    CompletableFuture<Void> confirm(NodeId to, VersionId upload) {
-        return rpc.call(to, Lane.CONTROL, ChunkMessages.about(MessageKind.CONFIRM, upload), PIN_TIMEOUT)
-                .thenApply(answer -> null);
-    }
-
-    /** Whether the node was told that the upload is committed. */
-    CompletableFuture<Boolean> isConfirmed(NodeId to, VersionId upload) {
-        return rpc.call(to, Lane.CONTROL, ChunkMessages.about(MessageKind.IS_CONFIRMED, upload), PIN_TIMEOUT)
-                .thenApply(answer -> new WireReader(answer.head()).bool());
     }
 }

@@ -21,8 +21,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Brings chunks to owners that lack them, and has references released, by durable tasks. Thread-safe.
@@ -43,13 +41,12 @@ public final class ChunkHandoff {
     /** Longest time for the fetch or the put of a chunk. A chunk of the default size then moves at 35 kB per second. */
     static final Duration LONGEST_STEP = Duration.ofMinutes(2);
 
-    private static final Logger log = LoggerFactory.getLogger(ChunkHandoff.class);
-
     private final Loop loop;
     private final Store store;
     private final ReplicationQueue queue;
     private final Views views;
     private final ChunkClient client;
+    private final ReferenceClient references;
     private final Bandwidth bandwidth;
     private final ChunkFetcher fetcher;
     private final CopyRates rates = new CopyRates();
@@ -61,12 +58,13 @@ public final class ChunkHandoff {
         this.queue = queue;
         this.views = views;
         this.client = new ChunkClient(rpc);
+        this.references = new ReferenceClient(loop, rpc);
         this.bandwidth = bandwidth;
         this.fetcher = new ChunkFetcher(loop, rpc, this, bandwidth);
         queue.handleWithoutTimeout(CHUNK, this::deliverChunk);
         queue.handleWithoutTimeout(MOVE, this::deliverMove);
         queue.handleWithoutTimeout(SPARE, this::deliverMove);
-        queue.handle(UNPIN, task -> client.unpin(task.target(), upload(task)));
+        queue.handle(UNPIN, task -> references.release(upload(task), task.target()));
         // Tasks of earlier versions.
         queue.handle("retire", task -> CompletableFuture.completedFuture(null));
         queue.markOptional(SPARE, UNPIN, "retire");
@@ -166,34 +164,22 @@ public final class ChunkHandoff {
     }
 
     /**
-     * Has these nodes release every reference of the upload, with retries until each has done so. The upload must be certain
+     * Has these nodes release every reference of the upload. A node that does not answer gets a task. The upload must be certain
      * never to be committed, or to be replaced for good.
      */
     public CompletableFuture<Void> release(VersionId upload, Collection<NodeId> nodes) {
         byte[] id = new WireWriter().version(upload).toBytes();
-        return queue.add(nodes.stream()
-                .map(node -> queue.task(UNPIN, id, node, epoch(), "no version needs this upload"))
-                .toList());
+        return CompletableFuture.allOf(nodes.stream()
+                .map(node -> references
+                        .release(upload, node)
+                        .exceptionallyCompose(silent -> queue.add(
+                                List.of(queue.task(UNPIN, id, node, epoch(), "no version needs this upload")))))
+                .toArray(CompletableFuture[]::new));
     }
 
-    /** Whether one of these nodes knows that the upload was committed. Nodes that do not answer do not know it. */
-    public CompletableFuture<Boolean> isConfirmed(VersionId upload, Collection<NodeId> nodes) {
-        List<CompletableFuture<Boolean>> answers = nodes.stream()
-                .map(node -> client.isConfirmed(node, upload).exceptionally(silent -> false))
-                .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> answers.stream().anyMatch(CompletableFuture::join));
-    }
-
-    /** Tells these nodes that the upload is committed. Not repeated: an owner that misses it asks the register a day later. */
-    public void confirm(VersionId upload, Collection<NodeId> nodes) {
-        for (NodeId node : nodes) {
-            client.confirm(node, upload).whenComplete((done, failure) -> {
-                if (failure != null) {
-                    log.debug("{} was not told that upload {} is committed: {}", node, upload, failure.toString());
-                }
-            });
-        }
+    /** Confirms uploads, and asks about them. */
+    public ReferenceClient references() {
+        return references;
     }
 
     private long epoch() {
@@ -227,7 +213,8 @@ public final class ChunkHandoff {
         return client.pin(task.target(), chunk, pin, false)
                 .thenCompose(have -> have ? CompletableFuture.<Void>completedFuture(null) : send(task, chunk, pin))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UploadReleasedException
-                        ? CompletableFuture.completedFuture(null)
+                        // Only the owners were told, and this node may be none.
+                        ? references.release(pin.upload(), store.nodeId())
                         : CompletableFuture.failedFuture(failure));
     }
 

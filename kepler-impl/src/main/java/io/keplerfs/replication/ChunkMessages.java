@@ -19,8 +19,9 @@ import java.util.List;
  * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
  * put      u8 kind | chunk                          body: the bytes    -> u8 0, 3 there is no room
  * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing
- * unpin    u8 kind | uuid upload | bool confirmed only                 -> u8 0 all are released, 1 more are left: ask again
- * confirm  u8 kind | uuid upload                                       -> u8 0
+ * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
+ * confirm  u8 kind | list of uuid upload                               -> for each u8 0
+ * state    u8 kind | list of uuid upload                               -> for each u8 0 unknown, 1 confirmed, 2 released
  * pin      uuid upload | text bucket | text key
  * </pre>
  *
@@ -70,9 +71,12 @@ final class ChunkMessages {
                 .toBuffer());
     }
 
-    /** A message of one of the kinds that are about a whole upload. */
-    static Message about(MessageKind kind, VersionId upload) {
-        return Message.of(new WireWriter().u8(kind.code()).version(upload).toBuffer());
+    /** A message of one of the kinds that are about whole uploads. */
+    static Message about(MessageKind kind, List<VersionId> uploads) {
+        return Message.of(new WireWriter()
+                .u8(kind.code())
+                .list(uploads, WireWriter::version)
+                .toBuffer());
     }
 
     static Message code(int value) {

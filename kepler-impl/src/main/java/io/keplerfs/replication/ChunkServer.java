@@ -2,7 +2,6 @@ package io.keplerfs.replication;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Lists;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.rpc.MessageKind;
@@ -20,9 +19,7 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -35,11 +32,6 @@ public final class ChunkServer {
 
     private final Store store;
     private final UploadRetention retention;
-    /** Uploads that were released before this node heard of them. Their chunks may be on the way, which takes seconds. */
-    private final Set<VersionId> releasedEarly = Collections.newSetFromMap(CacheBuilder.newBuilder()
-            .maximumSize(10_000)
-            .<VersionId, Boolean>build()
-            .asMap());
 
     /** @param retention tells which references stay here even if other nodes want them released */
     public ChunkServer(Rpc rpc, Store store, int largestChunkBytes, UploadRetention retention) {
@@ -52,7 +44,7 @@ public final class ChunkServer {
         rpc.serve(MessageKind.CHUNK_GET, this::get);
         rpc.serve(MessageKind.UNPIN, this::unpin);
         rpc.serve(MessageKind.CONFIRM, this::confirm);
-        rpc.serve(MessageKind.IS_CONFIRMED, this::isConfirmed);
+        rpc.serve(MessageKind.UPLOAD_STATE, this::states);
     }
 
     private void pin(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
@@ -88,7 +80,7 @@ public final class ChunkServer {
 
     /** A copy or a late repetition of a pin must not revive an upload that was released. */
     private boolean isReleased(Store.Snapshot tables, Pin pin) {
-        return releasedEarly.contains(pin.upload()) || tables.hasReference(pin.upload(), Reference.State.DROPPED);
+        return tables.hasReference(pin.upload(), Reference.State.DROPPED);
     }
 
     /** Reads no chunk. The sender has no better bytes than the cluster, so the new file is exactly as safe as its source. */
@@ -135,35 +127,38 @@ public final class ChunkServer {
      * little. The sender is not told which references were kept. This node checks them again until it can release them.
      */
     private void unpin(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
-        VersionId upload = head.version();
-        answer(
-                responder,
-                store.write(tables -> retention.keeps(tables, upload) ? List.<ChunkId>of() : release(tables, upload)),
-                released -> ChunkMessages.code(
-                        released.size() == UploadReferences.STEP
-                                ? ChunkMessages.MORE_LEFT
-                                : ChunkMessages.ALL_RELEASED));
+        List<VersionId> uploads = head.list(WireReader::version);
+        answer(responder, store.write(tables -> release(tables, uploads)), Message::of);
     }
 
-    private List<ChunkId> release(Store.Transaction tables, VersionId upload) {
-        List<ChunkId> released = tables.release(upload, UploadReferences.STEP);
-        if (released.isEmpty()) {
-            releasedEarly.add(upload);
+    private ByteBuffer release(Store.Transaction tables, List<VersionId> uploads) {
+        WireWriter codes = new WireWriter();
+        int left = UploadReferences.STEP;
+        for (VersionId upload : uploads) {
+            if (left > 0 && !retention.keeps(tables, upload)) {
+                left -= UploadReferences.release(tables, upload, left);
+            }
+            codes.u8(left > 0 ? ChunkMessages.ALL_RELEASED : ChunkMessages.MORE_LEFT);
         }
-        return released;
+        return codes.toBuffer();
     }
 
     private void confirm(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
-        VersionId upload = head.version();
-        answer(responder, UploadReferences.confirm(store, upload), done -> ChunkMessages.code(0));
-    }
-
-    private void isConfirmed(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
-        VersionId upload = head.version();
+        List<VersionId> uploads = head.list(WireReader::version);
         answer(
                 responder,
-                store.read(tables -> tables.hasReference(upload, Reference.State.REF)),
-                known -> Message.of(new WireWriter().bool(known).toBuffer()));
+                UploadReferences.confirm(store, uploads),
+                done -> Message.of(ByteBuffer.allocate(uploads.size())));
+    }
+
+    private void states(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
+        List<VersionId> uploads = head.list(WireReader::version);
+        CompletableFuture<ByteBuffer> states = store.read(tables -> {
+            WireWriter codes = new WireWriter();
+            uploads.forEach(upload -> codes.u8(UploadState.BY_CODE.indexOf(UploadState.of(tables, upload))));
+            return codes.toBuffer();
+        });
+        answer(responder, states, Message::of);
     }
 
     private void get(NodeId from, WireReader head, ByteBuffer body, Responder responder) {

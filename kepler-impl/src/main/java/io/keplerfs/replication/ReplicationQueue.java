@@ -57,8 +57,8 @@ public final class ReplicationQueue {
     private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(5);
     /** Copies that are under way to one target at the same time. */
     private static final int BATCH = 4;
-    /** Small tasks that are under way to one target at the same time. Each is a round of messages at most. */
-    private static final int SMALL_BATCH = 8;
+    /** Small tasks that are under way to one target at the same time. They share messages and fsyncs. */
+    static final int SMALL_BATCH = 64;
     /**
      * A delivery that takes longer counts as failed, so that its lane goes on. Far above any successful one: a fast write of a
      * large file first sends the references of all its chunks.
@@ -305,6 +305,11 @@ public final class ReplicationQueue {
     /** A new task, due at once. Thread-safe. */
     public QueueRow task(String kind, byte[] id, NodeId target, long epoch, String reason) {
         return new QueueRow(kind, id, target, epoch, reason, 0, 0, nowMillis());
+    }
+
+    /** A new task for this node itself, due at once. Thread-safe. */
+    public QueueRow ownTask(String kind, byte[] id, String reason) {
+        return task(kind, id, rpc.self(), 0, reason);
     }
 
     /** Looks for tasks that another transaction has made durable. Thread-safe. */

@@ -1,21 +1,16 @@
 package io.keplerfs.replication;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.keplerfs.Durability;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -24,9 +19,6 @@ import java.util.stream.Collectors;
 public final class StoredChunkPins {
     /** Chunks in one request: 32 KB of ids, which stand for 4 GB. */
     public static final int MOST_CHUNKS = 1000;
-
-    /** A request without chunks needs no disk. */
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
     private final Loop loop;
     private final Rpc rpc;
@@ -61,7 +53,15 @@ public final class StoredChunkPins {
         byOwner.forEach((owner, ids) -> loop.when(
                 new ChunkClient(rpc).pinStored(owner, ids, pin, ChunkClient.BULK_SILENCE),
                 (held, failure) -> answered(owner, held == null ? List.of() : held)));
-        return byOwner.isEmpty() ? completedFuture(writes) : result;
+        if (byOwner.isEmpty()) {
+            finish();
+        }
+        return result;
+    }
+
+    private void finish() {
+        writes.values().forEach(write -> write.awaited().complete(null));
+        result.complete(writes);
     }
 
     private void answered(NodeId owner, List<ChunkId> held) {
@@ -73,23 +73,13 @@ public final class StoredChunkPins {
             }
         }
         if (--unanswered == 0) {
-            result.complete(writes);
+            finish();
         } else if (writes.values().stream().allMatch(write -> write.durable().isDone())) {
-            loop.schedule(ChunkWriter.LEAST_GRACE, () -> result.complete(writes));
+            loop.schedule(ChunkWriter.LEAST_GRACE, this::finish);
         }
     }
 
     private List<List<NodeId>> ownerSets(ChunkId chunk) {
         return ownership.ownerSets(ownership.newest().ring().partitionOf(chunk));
-    }
-
-    /** Whether the member knows these pins, and so can read joined files. Empty if it does not answer. Thread-safe. */
-    public static CompletableFuture<Optional<Boolean>> areKnownTo(Rpc rpc, NodeId member) {
-        return new ChunkClient(rpc)
-                .pinStored(member, List.of(), new Pin(VersionId.NONE, "", ""), PROBE_TIMEOUT)
-                .thenApply(none -> Optional.of(true))
-                .exceptionally(failure -> String.valueOf(failure.getMessage()).contains(Rpc.UNKNOWN_KIND)
-                        ? Optional.of(false)
-                        : Optional.empty());
     }
 }

@@ -1,8 +1,12 @@
 package io.keplerfs.replication;
 
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.WireWriter;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,13 +19,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UploadReferences {
     /** Measured at 10 to 15 ms of the disk's one writer. */
-    static final int STEP = 200;
+    public static final int STEP = 200;
 
     private UploadReferences() {}
 
-    /** Records that the upload was committed. */
-    public static CompletableFuture<Void> confirm(Store store, VersionId upload) {
-        return confirm(store, upload, null);
+    /** Records that the uploads were committed. */
+    public static CompletableFuture<Void> confirm(Store store, List<VersionId> uploads) {
+        return CompletableFuture.allOf(
+                uploads.stream().map(upload -> confirm(store, upload, null)).toArray(CompletableFuture[]::new));
     }
 
     private static CompletableFuture<Void> confirm(Store store, VersionId upload, @Nullable ChunkId after) {
@@ -30,10 +35,18 @@ public final class UploadReferences {
                         .orElseGet(() -> CompletableFuture.completedFuture(null)));
     }
 
-    /** Releases all references of an upload that no version needs. */
-    public static CompletableFuture<Void> release(Store store, VersionId upload) {
-        return store.write(tables -> tables.release(upload, STEP))
-                .thenCompose(released ->
-                        released.size() == STEP ? release(store, upload) : CompletableFuture.completedFuture(null));
+    /**
+     * Releases some references of an upload that no version needs. If this node has not heard of the upload, its pins may be on the
+     * way. A dropped reference to a made-up chunk refuses them.
+     *
+     * @return the number of references, below the limit if none is left
+     */
+    static int release(Store.Transaction tables, VersionId upload, int limit) {
+        int released = tables.release(upload, limit).size();
+        if (released == 0 && !tables.hasReference(upload, Reference.State.DROPPED)) {
+            ChunkId madeUp = ChunkId.of(new WireWriter().version(upload).toBuffer());
+            tables.copyReference(new Reference(madeUp, new Pin(upload, "", ""), Reference.State.DROPPED, 0));
+        }
+        return released;
     }
 }

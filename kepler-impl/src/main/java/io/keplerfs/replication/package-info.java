@@ -8,8 +8,8 @@
  * put      Upload (package files) → ChunkWriter → ChunkClient.store ⇒ ChunkServer.pin, then put → Store
  * copy     Upload (package files) → StoredChunkPins → ChunkClient.pinStored ⇒ ChunkServer.pinStored → Store
  * get      FileRangeReader (package files) → ChunkFetcher → ChunkClient.get ⇒ ChunkServer.get → Store
- * delete   ReplacedVersionCleanup (package files) → ChunkHandoff.release → ReplicationQueue
- *            → ChunkClient.unpin ⇒ ChunkServer.unpin → Store (in steps)
+ * delete   ReplacedVersionCleanup (package files) → ChunkHandoff.release (→ ReplicationQueue, if an owner is silent)
+ *            → ReferenceClient ⇒ ChunkServer.unpin → Store (in steps)
  *
  * an owner lacks a chunk: a put, a get or a repair job finds it
  *          → ChunkHandoff.hint → ReplicationQueue → ChunkHandoff → Bandwidth → ChunkClient.put ⇒ ChunkServer.put → Store

@@ -26,18 +26,20 @@ public enum MessageKind {
     CHUNK_PUT(21),
     /** Chunks: send these bytes. */
     CHUNK_GET(22),
-    /** Chunks: release the references of an upload. */
+    /** Chunks: release the references of these uploads. */
     UNPIN(23),
-    /** Chunks: the upload was committed. */
+    /** Chunks: these uploads were committed. */
     CONFIRM(24),
-    /** Chunks: return whether you know that the upload was committed. */
-    IS_CONFIRMED(27),
+    /** Chunks: return whether you know these uploads as committed or as released. */
+    UPLOAD_STATE(44),
     /** Chunks: return which of these you hold, and for which uploads. */
     CHUNK_HELD(25),
     /** Chunks: page of references for a new owner. */
     REFERENCE_PULL(26),
     /** Chunks: check that you know these references and hold their chunks. */
     CHUNK_NEEDS(29),
+    /** Chunks: return which references and copies of this upload you lack. */
+    AUDIT(45),
     /** Chunks: record the references of many chunks that are stored already. */
     PIN_STORED(33),
     /** Return what this node holds, for the operator. */

@@ -14,8 +14,6 @@ import java.util.concurrent.CompletableFuture;
  * path without the network.
  */
 public interface Rpc {
-    /** The reason with which a node refuses a kind of request that it does not know. Other releases look for this text. */
-    String UNKNOWN_KIND = "this node has a version without this request";
 
     NodeId self();
 

@@ -43,10 +43,10 @@ class HugeUploadTest {
                 return true;
             }));
 
-            othersGoOn("confirm", store, chunks, UploadReferences.confirm(store, UPLOAD));
+            othersGoOn("confirm", store, chunks, UploadReferences.confirm(store, List.of(UPLOAD)));
             assertThat(count(store, "REF")).isEqualTo(chunks);
 
-            othersGoOn("release", store, chunks, UploadReferences.release(store, UPLOAD));
+            othersGoOn("release", store, chunks, release(store));
             assertThat(count(store, "DROPPED")).isEqualTo(chunks);
         }
     }
@@ -89,5 +89,11 @@ class HugeUploadTest {
         assertThat(waits).hasSizeGreaterThan(chunks / 1_000);
         // A write may wait a second. The median hides those that a busy machine delays.
         assertThat(waits.get(waits.size() / 2)).isLessThan(Duration.ofSeconds(1));
+    }
+
+    /** Releases in the steps that other nodes ask for. */
+    private static CompletableFuture<Void> release(Store store) {
+        return store.write(tables -> tables.release(UPLOAD, UploadReferences.STEP))
+                .thenCompose(released -> released.isEmpty() ? CompletableFuture.completedFuture(null) : release(store));
     }
 }

@@ -18,14 +18,13 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
+import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
-import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -402,30 +401,27 @@ class FastWriteStoriesTest {
     }
 
     /**
-     * The coordinator crashed between the ack and the removal of the upload from its tables. It returns when the version is a
-     * conflict already.
+     * The coordinator did not learn that its commit succeeded. It asks when the version is a conflict already.
      */
     @Test
     void anUploadOfUnknownOutcomeStaysWhileAConflictNeedsIt() {
         VirtualCluster cluster = new VirtualCluster(3);
         isolate(cluster, 1);
         cluster.put(2, "a", content(1));
-        Pin pin = cluster.references(2, VirtualCluster.chunks(content(1)).get(0))
-                .get(0)
-                .pin();
+        RegisterKey file = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+        cluster.pass(Duration.ofSeconds(1));
+        RegisterValue put = RegisterValue.decode(
+                cluster.look(2, tables -> tables.register(file)).value());
         cluster.pass(Duration.ofSeconds(1));
         cluster.await(cluster.putLater(1, "a", content(2), FAST));
         cluster.pass(Duration.ofSeconds(5));
         heal(cluster);
         cluster.pass(HOUR);
-        UploadRow note = new UploadRow(pin.upload(), pin.bucket(), pin.key(), 0);
-        cluster.await(cluster.node(2).store().write(tables -> {
-            tables.putUpload(note);
-            return true;
-        }));
+        ReplicationQueue queue = cluster.node(2).parts.queue();
+        cluster.await(queue.add(List.of(ReleaseTask.ended(queue, file, put.id(), Manifest.of(put), 0))));
         cluster.pass(DAY.multipliedBy(3));
 
-        assertThat(cluster.look(2, Store.Snapshot::uploads)).isEmpty();
+        assertThat(cluster.look(2, Store.Snapshot::queued)).isZero();
         assertThat(lost(cluster, 3, conflicts(cluster, 3).get(0))).isEqualTo(content(1));
     }
 

@@ -13,10 +13,8 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
@@ -171,23 +169,11 @@ class JoinLifeCycleTest {
 
         List<ChunkId> audited = cluster.look(1, tables -> tables.registersAfter(null, 100)).stream()
                 .flatMap(row -> cluster.node(1).cluster.versionChunks().of(row).stream())
-                .flatMap(version -> cluster.await(version.part(0)).stream())
+                .flatMap(version -> cluster.await(version.part().apply(0)).stream())
                 .map(ChunkRef::id)
                 .toList();
 
         assertThat(audited).containsAll(chunks(content(1))).containsAll(chunks(content(2)));
-    }
-
-    @Test
-    void nothingIsJoinedWhileAMemberCouldNotReadIt() {
-        Piece source = put("a", content(1));
-        cluster.node(3)
-                .rpc
-                .serve(MessageKind.PIN_STORED, (from, head, body, responder) -> responder.fail(Rpc.UNKNOWN_KIND));
-
-        assertThat(cluster.failureOf(join("b", source, source)))
-                .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("Update it first");
     }
 
     private void lose(int node, byte[] content) {

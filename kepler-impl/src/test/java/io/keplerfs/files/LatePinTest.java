@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Checks messages that overtake each other. */
 class LatePinTest {
     /**
-     * The node knew no reference of the upload when it was told to release them. So it has nothing on its disk that would make it
-     * refuse the pin after a restart.
+     * The node knew no reference of the upload when it was told to release them. It refuses the pin for two days, also
+     * after a restart. Then it has forgotten the upload.
      */
     @Test
     void aPinThatArrivesAfterItsOnlyUnpinLeavesNothingForEver() {
@@ -35,6 +35,11 @@ class LatePinTest {
         cluster.node(2).crash();
         cluster.node(2).restart();
         cluster.pass(Duration.ofSeconds(5));
+        cluster.await(sender.hint(new ChunkRef(chunk, VirtualNode.CHUNK), dead, target, "a pin that is refused"));
+        cluster.pass(Duration.ofSeconds(5));
+        assertThat(cluster.references(2, chunk)).noneMatch(LatePinTest::isDead);
+
+        cluster.pass(VirtualCluster.DAY.multipliedBy(2).plus(VirtualCluster.HOUR));
         cluster.await(sender.hint(new ChunkRef(chunk, VirtualNode.CHUNK), dead, target, "a pin that comes late"));
         cluster.pass(Duration.ofSeconds(5));
         assertThat(cluster.references(2, chunk)).filteredOn(LatePinTest::isDead).isNotEmpty();

@@ -86,7 +86,7 @@ class ManifestAuditTest {
     }
 
     private static List<String> warningsOf(Runnable story) {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.repair.VersionCopyCheck");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.repair.VersionAudit");
         ListAppender<ILoggingEvent> heard = new ListAppender<>();
         heard.start();
         logger.addAppender(heard);
@@ -202,8 +202,7 @@ class ManifestAuditTest {
         lose(cluster, 1, chunk);
         lose(cluster, 2, chunk);
         NodeId silent = cluster.node(3).id();
-        cluster.network.courier(
-                (from, to, kind) -> kind == MessageKind.CHUNK_NEEDS && to.equals(silent) ? Courier.LOST : 0);
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.AUDIT && to.equals(silent) ? Courier.LOST : 0);
 
         assertThat(warningsOf(() -> {
                     cluster.node(1).process.execute(cluster.node(1).audit::startNow);
@@ -284,7 +283,10 @@ class ManifestAuditTest {
 
         audit(cluster);
 
-        assertThat(everyReference(cluster)).isEqualTo(before);
+        assertThat(everyReference(cluster))
+                .usingRecursiveComparison()
+                .ignoringFields("sinceMillis")
+                .isEqualTo(before);
         assertThat(cluster.liveBytes()).isEqualTo(live);
         assertThat(found(cluster)).isZero();
     }

@@ -128,6 +128,8 @@ class PartLifeCycleTest {
             cluster.node(1).restart();
             cluster.pass(Duration.ofMinutes(1));
         });
+        // The owners release the pins of a dead node after a day.
+        cluster.pass(DAY);
         assertStoredSoon(0);
     }
 

@@ -63,7 +63,7 @@ class PlantedJoinBugsTest {
                 "",
                 "JoinLifeCycleTest#anOwnerThatMissedTheCopyGetsItsPinsFromTheQueue"),
         THE_AUDIT_SKIPS_PARTS(
-                "files/ManifestVersionChunks",
+                "files/ChunkedVersion",
                 "!BucketRecord.holdsManifest(key)",
                 "key.bucket().startsWith(\"$\")",
                 "JoinLifeCycleTest#theAuditKnowsTheChunksOfJoinedFilesAndOfParts"),

@@ -180,7 +180,7 @@ final class VirtualNode {
                     Runnable::run);
             new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
             audit = new ManifestAudit(
-                    repair, cluster.versionChunks(), world.ages(), queue::waiting, references::completeEpoch);
+                    repair, cluster.versionChunks(), cluster.uploadNeedCheck(), world.ages(), queue::waiting);
             founding.start();
             views.start();
             sync.resume();

@@ -10,7 +10,6 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -56,7 +55,7 @@ public final class DiskTables {
         current.chunks.putAll(durable.chunks);
         current.references.putAll(durable.references);
         current.queue.putAll(durable.queue);
-        current.uploads.putAll(durable.uploads);
+
         current.pendingWrites.putAll(durable.pendingWrites);
         current.peers.putAll(durable.peers);
         current.settings.putAll(durable.settings);
@@ -258,18 +257,6 @@ public final class DiskTables {
         public void makeAllDue(long nowMillis) {
             super.makeAllDue(nowMillis);
             steps.add(t -> t.makeAllDue(nowMillis));
-        }
-
-        @Override
-        public void putUpload(UploadRow upload) {
-            super.putUpload(upload);
-            steps.add(t -> t.putUpload(upload));
-        }
-
-        @Override
-        public void removeUpload(VersionId id) {
-            super.removeUpload(id);
-            steps.add(t -> t.removeUpload(id));
         }
 
         @Override

@@ -18,6 +18,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.memory.MemoryStore;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.spi.DiskFullException;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.io.InputStream;
@@ -286,7 +287,9 @@ class FullDisksTest {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(stores).allSatisfy(store -> {
                     assertThat(store.usage().chunks()).isZero();
-                    assertThat(store.read(tables -> tables.uploads()).join()).isEmpty();
+                    assertThat(store.read(tables -> tables.referencesAfter(null, 100))
+                                    .join())
+                            .noneMatch(Reference::isLive);
                 }));
     }
 }

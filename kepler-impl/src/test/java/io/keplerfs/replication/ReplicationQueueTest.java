@@ -264,7 +264,7 @@ class ReplicationQueueTest {
 
         endAll();
         queue.resumeCopies();
-        for (int i = 0; i < 50; i++) {
+        for (int i = 0; i < 200; i++) {
             queue.add(List.of(queue.task("greet", new byte[] {(byte) i, 1}, OTHER, 1, "test")));
         }
         pass(Duration.ofSeconds(1));
@@ -273,7 +273,7 @@ class ReplicationQueueTest {
                 .hasSize(4);
         assertThat(underWay.keySet())
                 .filteredOn(task -> task.kind().equals("greet"))
-                .hasSize(8);
+                .hasSize(ReplicationQueue.SMALL_BATCH);
     }
 
     @Test

@@ -14,7 +14,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
@@ -183,11 +182,6 @@ final class SimTransaction implements Store.Transaction {
     }
 
     @Override
-    public List<UploadRow> uploads() {
-        throw none();
-    }
-
-    @Override
     public List<PendingWriteRow> pendingWrites(RegisterKey key) {
         return List.of();
     }
@@ -279,16 +273,6 @@ final class SimTransaction implements Store.Transaction {
 
     @Override
     public void makeAllDue(long nowMillis) {
-        throw none();
-    }
-
-    @Override
-    public void putUpload(UploadRow upload) {
-        throw none();
-    }
-
-    @Override
-    public void removeUpload(VersionId id) {
         throw none();
     }
 

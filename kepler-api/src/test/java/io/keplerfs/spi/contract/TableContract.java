@@ -11,7 +11,6 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.MemberState;
@@ -186,23 +185,6 @@ interface TableContract extends StoreUnderTest {
 
     private List<QueueRow> due(NodeId target, long nowMillis, int limit) {
         return read(snapshot -> snapshot.due(target, nowMillis, limit));
-    }
-
-    @Test
-    default void uploadsAreKeptById() {
-        UploadRow first = new UploadRow(version(1), "photos", "cat", 1_000);
-        UploadRow later = new UploadRow(version(1), "photos", "cat", 1_500);
-        UploadRow other = new UploadRow(version(2), "photos", "cat", 2_000);
-        write(transaction -> {
-            transaction.putUpload(first);
-            transaction.putUpload(other);
-            transaction.putUpload(later);
-        });
-        assertThat(this.<List<UploadRow>>read(snapshot -> snapshot.uploads())).containsExactlyInAnyOrder(later, other);
-
-        write(transaction -> transaction.removeUpload(version(1)));
-
-        assertThat(this.<List<UploadRow>>read(snapshot -> snapshot.uploads())).containsExactly(other);
     }
 
     @Test

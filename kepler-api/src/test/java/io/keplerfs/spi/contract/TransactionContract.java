@@ -16,7 +16,6 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.UploadRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
@@ -109,12 +108,10 @@ interface TransactionContract extends StoreUnderTest {
         ChunkId chunk = stored(randomBytes(10, 1));
         NodeId target = StoreUnderTest.node(4);
         QueueRow task = new QueueRow("fetch", new byte[] {1}, target, 1, "test", 0, 0, 0);
-        UploadRow upload = new UploadRow(version(1), "photos", "k", 5);
         PendingWriteRow write = new PendingWriteRow(key("k"), version(1), StoreUnderTest.ballot(1), new byte[1]);
         write(transaction -> {
             transaction.pin(chunk, pin(1));
             transaction.enqueue(task);
-            transaction.putUpload(upload);
             transaction.putPendingWrite(write);
             transaction.putPeer(TableContract.peer(1, "a"));
             transaction.putSetting("s", new byte[] {1});
@@ -124,7 +121,6 @@ interface TransactionContract extends StoreUnderTest {
             transaction.release(version(1), 100);
             transaction.pin(chunk, pin(2));
             transaction.dequeue("fetch", new byte[] {1}, target);
-            transaction.removeUpload(version(1));
             transaction.removePendingWrite(key("k"), version(1));
             transaction.putPeer(TableContract.peer(1, "b"));
             transaction.putPeer(TableContract.peer(2, "c"));
@@ -136,7 +132,6 @@ interface TransactionContract extends StoreUnderTest {
         write(unchanged -> {
             assertThat(unchanged.pins(chunk)).containsExactly(pin(1));
             assertThat(unchanged.queued()).isEqualTo(1);
-            assertThat(unchanged.uploads()).containsExactly(upload);
             assertThat(unchanged.pendingWrites(key("k"))).hasSize(1);
             assertThat(unchanged.peers()).containsExactly(TableContract.peer(1, "a"));
             assertThat(unchanged.setting("s")).hasValue(new byte[] {1});

@@ -1,7 +1,6 @@
 package io.keplerfs.sim.whole;
 
 import io.keplerfs.spi.QueueRow;
-import io.keplerfs.spi.Store;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.wire.WireReader;
 import java.util.List;
@@ -21,7 +20,7 @@ final class ClusterDescription {
                                         + node.onDisk(tables -> tables.due(null, Long.MAX_VALUE, 5).stream()
                                                 .map(ClusterDescription::described)
                                                 .toList())
-                                        + " uploads " + node.onDisk(Store.Snapshot::uploads) + " intents "
+                                        + " intents "
                                         + node.onDisk(tables -> tables.pendingWrites((String) null))
                                                 .size()))
                 .collect(Collectors.joining("; "));

@@ -104,7 +104,6 @@ final class ClustersApart {
     private static boolean isQuiet(WholeNode node) {
         return !node.isHandingOver()
                 && node.onDisk(tables -> tables.queued() == 0
-                        && tables.uploads().isEmpty()
                         && tables.pendingWrites((String) null).isEmpty());
     }
 

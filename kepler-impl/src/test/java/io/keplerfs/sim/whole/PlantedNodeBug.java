@@ -20,7 +20,7 @@ enum PlantedNodeBug {
     READS_NOT_VERIFIED,
     /** Removes a pending write as soon as it is acknowledged. */
     PENDING_WRITE_REMOVED_EARLY,
-    /** Releases the references of unfinished uploads after a restart without asking the register. */
+    /** Releases the references of unconfirmed uploads after a restart without asking the register. */
     UPLOADS_DROPPED_WITHOUT_ASKING,
     /** Acknowledges transactions before their fsync. */
     COMMIT_ACKED_BEFORE_FSYNC,

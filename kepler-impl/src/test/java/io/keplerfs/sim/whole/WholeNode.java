@@ -14,6 +14,7 @@ import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.MemberState;
@@ -171,7 +172,8 @@ final class WholeNode {
         store.started();
         parts = built;
         if (world.bug() == PlantedNodeBug.UPLOADS_DROPPED_WITHOUT_ASKING) {
-            onDisk(Store.Snapshot::uploads).forEach(upload -> world.nodes().forEach(node -> node.drop(upload.id())));
+            onDisk(tables -> tables.uploadsIn(Reference.State.INTENT, Long.MAX_VALUE, 100))
+                    .forEach(pin -> world.nodes().forEach(node -> node.drop(pin.upload())));
         }
         built.start(
                 self,

@@ -343,7 +343,6 @@ final class WholeSimulation {
     private boolean isQuiet() {
         return members().stream()
                 .allMatch(node -> node.onDisk(tables -> tables.queued() == 0
-                        && tables.uploads().isEmpty()
                         && tables.pendingWrites((String) null).isEmpty()));
     }
 

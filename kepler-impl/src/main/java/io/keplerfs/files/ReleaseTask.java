@@ -1,0 +1,67 @@
+package io.keplerfs.files;
+
+import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A task of this node for itself: find out whether an upload is still needed, and release its references if not.
+ * {@link ReplacedVersionCleanup} runs it.
+ *
+ * <pre>
+ * id: register | uuid upload | uuid version | long not before | list of uint partition
+ * </pre>
+ *
+ * <p>The ids of earlier releases end after the version.
+ *
+ * @param notBeforeMillis the earliest time of the cluster at which it may run. The queue may try it sooner
+ * @param partitions see {@link ChunkOwners#partitionsOf}
+ */
+record ReleaseTask(
+        RegisterKey file, VersionId upload, VersionId version, long notBeforeMillis, List<Integer> partitions) {
+    /** An owner of the register has accepted another version in place of this one. */
+    static final String REPLACED = "replaced";
+    /** No node will try to commit the upload again. An earlier attempt may have succeeded. */
+    static final String ENDED = "ended";
+
+    /** The delivery of a fast write may still be under way for this long. */
+    private static final Duration LONGEST_DELIVERY = Duration.ofSeconds(30);
+
+    static QueueRow replaced(ReplicationQueue queue, RegisterKey file, VersionId version, Manifest manifest) {
+        ReleaseTask task = new ReleaseTask(file, manifest.upload(), version, 0, ChunkOwners.partitionsOf(manifest));
+        return queue.ownTask(REPLACED, task.toBytes(), "version replaced");
+    }
+
+    static QueueRow ended(
+            ReplicationQueue queue, RegisterKey file, VersionId version, Manifest manifest, long nowMillis) {
+        long notBefore = nowMillis + LONGEST_DELIVERY.toMillis();
+        ReleaseTask task =
+                new ReleaseTask(file, manifest.upload(), version, notBefore, ChunkOwners.partitionsOf(manifest));
+        return queue.ownTask(ENDED, task.toBytes(), "upload may not be needed").delayedBy(LONGEST_DELIVERY);
+    }
+
+    private byte[] toBytes() {
+        return new WireWriter()
+                .register(file)
+                .version(upload)
+                .version(version)
+                .int64(notBeforeMillis)
+                .list(partitions, WireWriter::uint)
+                .toBytes();
+    }
+
+    static ReleaseTask of(QueueRow row) {
+        WireReader in = new WireReader(row.id());
+        return new ReleaseTask(
+                in.register(),
+                in.version(),
+                in.version(),
+                in.remaining() > 0 ? in.int64() : 0,
+                in.remaining() > 0 ? in.list(WireReader::uint) : List.of());
+    }
+}
