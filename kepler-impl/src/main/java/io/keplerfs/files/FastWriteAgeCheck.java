@@ -69,9 +69,7 @@ final class FastWriteAgeCheck {
     private OptionalLong memberSince() {
         return node.views()
                 .ownership()
-                .flatMap(known -> known.newest()
-                        .member(node.rpc().self())
-                        .or(() -> known.current().member(node.rpc().self())))
+                .flatMap(known -> known.member(node.rpc().self()))
                 .map(ViewMember::joinedEpoch)
                 .map(OptionalLong::of)
                 .orElse(OptionalLong.empty());

@@ -55,12 +55,8 @@ final class Members implements Membership.Host {
 
     /** Finds a member in the membership, or else in the view, where its address may be older. */
     Optional<MemberInfo> find(NodeId id) {
-        return met(id).or(() -> views.ownership()
-                .flatMap(ownership -> ownership
-                        .newest()
-                        .member(id)
-                        .or(() -> ownership.current().member(id)))
-                .map(Members::fromView));
+        return met(id).or(() ->
+                views.ownership().flatMap(ownership -> ownership.member(id)).map(Members::fromView));
     }
 
     /** Finds a node that the membership has reported since this node started. Others may have stopped long ago. */

@@ -48,8 +48,7 @@ final class NodeViews implements ClusterViews {
     private CompletableFuture<ViewStatus> describe(Ownership ownership) {
         View newest = ownership.newest();
         List<CompletableFuture<ViewStatus.Member>> members = ownership.allMembers().stream()
-                .map(id -> newest.member(id)
-                        .orElseGet(() -> ownership.current().member(id).orElseThrow()))
+                .map(id -> ownership.member(id).orElseThrow())
                 .map(member -> describe(ownership, member))
                 .toList();
         return CompletableFuture.allOf(members.toArray(CompletableFuture[]::new))

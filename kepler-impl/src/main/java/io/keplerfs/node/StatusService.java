@@ -142,7 +142,9 @@ final class StatusService implements ClusterStatusSource, HealthCheck {
 
     private Member member(MemberInfo info, DiskUsageRpc.Usage usage, Optional<Contact> contact) {
         Optional<View> view = views.ownership().map(Ownership::newest);
-        boolean owner = view.map(v -> v.owners().contains(info.id())).orElse(false);
+        boolean owner = view.flatMap(v -> v.member(info.id()))
+                .filter(member -> !member.draining())
+                .isPresent();
         return new Member(
                 info.id(),
                 info.label(),

@@ -95,7 +95,8 @@ public final class Acceptor {
      *       proposer of the promised ballot was told that the value is missing here, so it must not count towards a
      *       majority now.
      *   <li>The new owner takes over the promise. A single old owner may have accepted a write that was prepared there.
-     *       No lower ballot may win among the new owners while that write can still surface.
+     *       No lower ballot may win among the new owners while that write can still surface. So the new owner
+     *       also gives up its vote for a value that the old owner lacked when it promised.
      *   <li>The new owner adds the writes that the old owner remembers.
      * </ul>
      *
@@ -111,7 +112,9 @@ public final class Acceptor {
         RegisterRow source = newer ? old : row;
         Ballot promised = later(row.promised(), old.promised());
         WriteHistory known = WriteHistory.decode(row.memory());
-        boolean inherited = newer ? promised.compareTo(source.accepted()) > 0 : known.inherited();
+        boolean inherited = newer
+                ? promised.compareTo(source.accepted()) > 0
+                : known.inherited() || promisedWithout(old, row.accepted());
         WriteHistory history = known.merged(WriteHistory.decode(old.memory()), inherited);
         if (!newer && promised.equals(row.promised()) && history.equals(known)) {
             return row;
@@ -123,6 +126,13 @@ public final class Acceptor {
                 source.value(),
                 history.encode(),
                 RegisterValue.decode(source.value()).listedBytes(source.value()));
+    }
+
+    /** Whether the owner has promised a ballot above this one, and has not voted for this one. */
+    private static boolean promisedWithout(RegisterRow row, Ballot accepted) {
+        return row.promised().compareTo(accepted) > 0
+                && (!row.accepted().equals(accepted)
+                        || WriteHistory.decode(row.memory()).inherited());
     }
 
     private static Step refuse(RegisterRow row) {

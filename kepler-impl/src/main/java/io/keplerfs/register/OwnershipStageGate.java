@@ -10,7 +10,7 @@ import io.keplerfs.values.NodeId;
 public interface OwnershipStageGate {
     /**
      * Returns the stage that this owner has entered, as this very transaction sees it. After the owner has durably
-     * entered a stage, it must never apply an accept of an earlier one.
+     * entered a stage, it must never apply an accept of an earlier one. 0 without a view, and between two stages.
      */
     long stage(Store.Snapshot transaction);
 

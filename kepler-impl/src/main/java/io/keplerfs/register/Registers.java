@@ -178,14 +178,20 @@ public final class Registers {
      */
     public CompletableFuture<Boolean> offer(
             RegisterKey key, Ballot ballot, RegisterValue value, NodeId to, Duration timeout) {
-        return onLoop(() -> offerIn(acceptors.ownersOf(key).stage(), key, ballot, value, to, timeout)
+        return onLoop(() -> {
+                    OwnerSets now = acceptors.ownersOf(key);
+                    // A former owner needs no value, and may be setting its registers aside.
+                    return now.sets().isEmpty() || now.owners().contains(to)
+                            ? offerIn(now.stage(), key, ballot, value, to, timeout)
+                            : CompletableFuture.completedFuture(OfferResult.TAKEN);
+                })
                 .thenApply(offered -> {
                     if (offered == OfferResult.TURNED_AWAY) {
                         throw new IllegalStateException("node " + to + " cannot take the value of " + key
                                 + " now, because its disk is full or ownership moves. Try later");
                     }
                     return offered == OfferResult.TAKEN;
-                }));
+                });
     }
 
     /**

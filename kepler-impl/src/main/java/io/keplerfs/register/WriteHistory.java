@@ -27,8 +27,8 @@ import java.util.Map;
  *
  * @param writes latest first
  * @param forgottenUpTo a write of this time or before may have been forgotten, 0 if none was
- * @param inherited whether this owner took the accepted value over from an old owner below a promise. It then knows the
- *     value but has not voted for it
+ * @param inherited whether this owner has the accepted value below a promise that was made without it, by a merge. It then
+ *     knows the value but does not vote for it
  * @param fence highest fencing token of any value that this owner accepted, 0 if none. It stays when an unconditional
  *     write, which does not look at the value it replaces, comes later. Every majority that prepares learns the token
  *     of every write that a majority accepted. The token may belong to a write that failed

@@ -149,7 +149,8 @@ public final class ClusterFounding {
         if (joining == null || member == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return views.ask(member, timeout)
+        return views.gossip()
+                .ask(member, timeout)
                 .thenApply(told -> Optional.ofNullable(told.ownership())
                         .map(Ownership::newest)
                         .filter(view -> view.clusterId().equals(joining)))

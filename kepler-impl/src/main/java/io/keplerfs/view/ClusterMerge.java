@@ -52,7 +52,7 @@ public final class ClusterMerge {
         boolean bothHaveData = ours.members() > 0 && ours.hasData() && theirs.members() > 0 && theirs.hasData();
         if (!busy && bothHaveData) {
             busy = true;
-            loop.when(views.learnFrom(other.id()), (known, failure) -> {
+            loop.when(views.gossip().learnFrom(other.id()), (known, failure) -> {
                 busy = false;
                 Ownership there = known == null ? null : known.ownership();
                 if (there != null && !there.hasEnded()) {

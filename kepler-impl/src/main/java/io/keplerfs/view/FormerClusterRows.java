@@ -1,6 +1,5 @@
 package io.keplerfs.view;
 
-import io.keplerfs.register.OwnerLookup;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -28,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FormerClusterRows {
     private static final String PAGES = "former rows";
-    private static final int PAGE_ROWS = 500;
-    private static final int PAGE_BYTES = 1 << 20;
 
     private FormerClusterRows() {}
 
@@ -90,14 +87,8 @@ public final class FormerClusterRows {
     static Optional<Progress> moveSome(Store.Transaction tables, NodeId self, Ownership end, Progress from) {
         Ring ring = end.current().ring();
         List<RegisterRow> moved = new ArrayList<>();
-        List<RegisterRow> looked = tables.registersAfter(from.cursor(), PAGE_ROWS);
-        RegisterKey cursor = from.cursor();
-        int bytes = 0;
-        for (RegisterRow row : looked) {
-            cursor = row.key();
-            if (row.key().bucket().equals(OwnerLookup.VIEW_BUCKET)) {
-                continue;
-            }
+        ShardPage looked = ShardPage.read(tables, from.cursor(), ring, partition -> true);
+        for (RegisterRow row : looked.rows()) {
             int partition = ring.partitionOf(row.key().bucket(), row.key().shard());
             int turn = ring.owners(partition).indexOf(self);
             if (turn < 0 || (end.isSynced(partition) && !end.synced().contains(self))) {
@@ -106,10 +97,6 @@ public final class FormerClusterRows {
             } else if (turn == from.rank()) {
                 moved.add(row);
                 tables.removeRegister(row.key());
-                bytes += row.value().length + row.memory().length;
-            }
-            if (bytes > PAGE_BYTES) {
-                break;
             }
         }
         if (!moved.isEmpty()) {
@@ -118,8 +105,8 @@ public final class FormerClusterRows {
             tables.putSetting(PAGES + "/" + range.end(), page.toBytes());
             new Range(range.first(), range.end() + 1).store(tables);
         }
-        if (!looked.isEmpty()) {
-            return Optional.of(new Progress(from.rank(), cursor));
+        if (looked.next().isPresent()) {
+            return Optional.of(new Progress(from.rank(), looked.next().get()));
         }
         int next = from.rank() + 1;
         return next < end.current().replication() ? Optional.of(new Progress(next, null)) : Optional.empty();

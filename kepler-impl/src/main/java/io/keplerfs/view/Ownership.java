@@ -4,14 +4,15 @@ import io.keplerfs.ring.Ring;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The current view, the view that ownership moves to (if any), and the members that are ready for it. Immutable. Nodes
@@ -52,9 +53,9 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return new Ownership(current, Optional.of(decided), Set.of());
     }
 
-    Ownership withSynced(NodeId node) {
+    Ownership withSynced(Collection<NodeId> nodes) {
         Set<NodeId> more = new HashSet<>(synced);
-        more.add(node);
+        more.addAll(nodes);
         return new Ownership(current, next, more).settleIfComplete();
     }
 
@@ -90,16 +91,13 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return hasEnded() ? current : newest();
     }
 
-    /** The current view, then the next one. A majority is needed in each. */
-    List<View> activeViews() {
-        return next.map(view -> List.of(current, view)).orElseGet(() -> List.of(current));
-    }
-
     /** The owner sets of a partition. A majority is needed in each. */
     public List<List<NodeId>> ownerSets(int partition) {
-        return activeViews().stream()
-                .flatMap(view -> view.ownerSets(partition).stream())
-                .toList();
+        List<List<NodeId>> old = current.ownerSets(partition);
+        return next.isEmpty()
+                ? old
+                : Stream.concat(old.stream(), next.get().ownerSets(partition).stream())
+                        .toList();
     }
 
     /** Share of the partitions that can be written while only these nodes answer, 0 to 1. */
@@ -107,13 +105,24 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         if (answering.containsAll(allMembers())) {
             return 1;
         }
-        int partitions = current.ring().partitions();
-        long writable = IntStream.range(0, partitions)
-                .filter(partition -> ownerSets(partition).stream()
-                        .allMatch(owners ->
-                                owners.stream().filter(answering::contains).count() >= Ring.majority(owners.size())))
+        long writable = partitions()
+                .filter(partition ->
+                        ownerSets(partition).stream().allMatch(owners -> isMajority(owners, answering::contains)))
                 .count();
-        return (double) writable / partitions;
+        return (double) writable / current.ring().partitions();
+    }
+
+    static boolean isMajority(List<NodeId> nodes, Predicate<NodeId> which) {
+        return nodes.stream().filter(which).count() >= Ring.majority(nodes.size());
+    }
+
+    IntStream partitions() {
+        return IntStream.range(0, current.ring().partitions());
+    }
+
+    /** Finds a member in the newest view, or else in the current one. */
+    public Optional<ViewMember> member(NodeId node) {
+        return newest().member(node).or(() -> current.member(node));
     }
 
     boolean owns(NodeId node, int partition) {
@@ -139,53 +148,61 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         if (stage() != other.stage()) {
             return stage() > other.stage() ? this : other;
         }
-        Set<NodeId> union = new HashSet<>(synced);
-        union.addAll(other.synced);
-        return new Ownership(current, next, union).settleIfComplete();
+        return withSynced(other.synced);
     }
 
     /**
-     * Settles the next view once a majority of the new owners of every partition has merged. This stays true from then
+     * Settles the next view once the new owners of every partition have its registers. This stays true from then
      * on, so any node that sees it can declare the view settled.
      */
     private Ownership settleIfComplete() {
         return next.isEmpty() || hasEnded() || !isSynced() ? this : settled(next.get());
     }
 
-    /** Whether a majority of the new owners of every partition has merged. */
+    /** Whether the new owners of every partition have its registers. */
     boolean isSynced() {
-        return IntStream.range(0, readers().ring().partitions())
-                .allMatch(partition -> !changes(partition) || isSynced(partition));
+        return partitions().allMatch(partition -> !changes(partition) || isSynced(partition));
     }
 
-    /** Whether a majority of the new owners of this partition has merged. */
+    /** Whether a majority of the new owners of this partition has all that a majority of the old ones had. */
     boolean isSynced(int partition) {
-        List<NodeId> owners = readers().ring().owners(partition);
-        return owners.stream().filter(synced::contains).count() >= Ring.majority(owners.size());
+        return isMajority(readers().ring().owners(partition), synced::contains)
+                || newcomersSuffice(partition, synced::contains);
     }
 
-    /** Whether the new owners of the partition have to read its registers. */
-    boolean changes(int partition) {
-        return next.isPresent() && (hasEnded() || current.isBridge() || differs(partition));
-    }
-
-    /** Runs for every partition on all news, so it compares lists. The owners of a partition are distinct. */
-    private boolean differs(int partition) {
-        if (next.isEmpty()) {
-            return false;
-        }
+    /**
+     * Whether all nodes that gain the partition are ready, and the owners that stay need not merge. A write may have missed a
+     * minority of the old owners. Even if all of these stay, the other new owners must be a majority.
+     */
+    boolean newcomersSuffice(int partition, Predicate<NodeId> ready) {
         List<NodeId> before = current.ring().owners(partition);
-        List<NodeId> after = next.get().ring().owners(partition);
-        return before.size() != after.size() || !before.containsAll(after);
+        List<NodeId> after = readers().ring().owners(partition);
+        int mayLack = before.size() - Ring.majority(before.size());
+        return !allOwnersMerge()
+                && after.size() - mayLack >= Ring.majority(after.size())
+                && after.stream().allMatch(owner -> before.contains(owner) || ready.test(owner));
+    }
+
+    /** Whether the partition has registers to move. It runs for every partition on all news, so it compares lists. */
+    boolean changes(int partition) {
+        List<NodeId> before = current.ring().owners(partition);
+        List<NodeId> after = readers().ring().owners(partition);
+        return allOwnersMerge() || before.size() != after.size() || !before.containsAll(after);
+    }
+
+    private boolean allOwnersMerge() {
+        return next.isPresent() && (hasEnded() || current.isBridge());
+    }
+
+    List<NodeId> syncedInOrder() {
+        return synced.stream().sorted().toList();
     }
 
     void write(WireWriter out) {
         current.write(out);
         out.bool(next.isPresent());
         next.ifPresent(view -> view.write(out));
-        List<NodeId> ordered = new ArrayList<>(synced);
-        ordered.sort(Comparator.naturalOrder());
-        out.list(ordered, WireWriter::node);
+        out.list(syncedInOrder(), WireWriter::node);
     }
 
     static Ownership read(WireReader in) {

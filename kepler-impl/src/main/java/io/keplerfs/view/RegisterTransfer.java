@@ -17,10 +17,15 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * Copies registers from their old owners to this node when a new view makes it an owner. It merges the rows of a
  * majority of the old owners <em>that have entered the transition</em>, page by page, and then reports that it is
  * ready. Confined to the loop.
+ *
+ * <p>A node that gains no partition pulls nothing as long as the nodes that gain its partitions can do the work alone. So in a
+ * join only the new node pulls, and only from the owners of its partitions.
  *
  * <p>When the cluster ends because it joins another one, its owners do the same among themselves. So each has the newest
  * versions before it leaves.
@@ -45,15 +53,12 @@ import org.slf4j.LoggerFactory;
 public final class RegisterTransfer {
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY = Duration.ofMillis(500);
-    /** After this time without a page, the missing owners of a cluster that has ended may be lost for good. */
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
+    /** After this time without a page, a node no longer counts on the others. They may be stuck or lost for good. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    /**
-     * Most rows read for one page. A page also ends after {@link #PAGE_BYTES}, because the new owner stores it in one
-     * transaction.
-     */
-    private static final int PAGE_ROWS = 1000;
+    /** By then anti-entropy has brought the registers to all new owners, and no rebuild misses the copy of a former one. */
+    private static final Duration KEEP_FORMER_ROWS = Duration.ofMinutes(30);
 
-    private static final int PAGE_BYTES = 1 << 20;
     private static final int ROWS_FOLLOW = 0;
     private static final int OTHER_STAGE = 1;
     private static final Logger log = LoggerFactory.getLogger(RegisterTransfer.class);
@@ -65,8 +70,13 @@ public final class RegisterTransfer {
     private final PlantedViewBug plantedBug;
 
     private long stage;
+    /** The partitions that change in this stage and that this node will own. */
+    private int[] partitions = {};
+
     private final Set<NodeId> merged = new HashSet<>();
     private final Set<NodeId> pulling = new HashSet<>();
+    /** Where to go on with each old owner, also after a pull has failed. */
+    private final Map<NodeId, RegisterKey> cursors = new HashMap<>();
     /** When the last page came or went. */
     private volatile long lastPageNanos;
 
@@ -91,14 +101,42 @@ public final class RegisterTransfer {
     }
 
     private void onOwnership(Ownership ownership) {
-        if (ownership.stage() != stage) {
-            stage = ownership.stage();
-            merged.clear();
-            pulling.clear();
+        if (ownership.stage() == stage) {
+            return;
+        }
+        stage = ownership.stage();
+        merged.clear();
+        pulling.clear();
+        cursors.clear();
+        if (ownership.next().isPresent()) {
+            partitions = ownership
+                    .partitions()
+                    .filter(partition -> movesTo(rpc.self(), ownership, partition))
+                    .toArray();
             merged.add(rpc.self());
             lastPageNanos = loop.nanoTime();
             keepPulling(stage);
+        } else if (ownership.current().owners().contains(rpc.self())) {
+            loop.schedule(KEEP_FORMER_ROWS, () -> setAsideFormerRows(ownership, null));
         }
+    }
+
+    private static boolean movesTo(NodeId node, Ownership ownership, int partition) {
+        return ownership.readers().ring().owners(partition).contains(node) && ownership.changes(partition);
+    }
+
+    /** Does ahead of time what would hold up the stage that brings a partition back. That stage does whatever is left. */
+    private void setAsideFormerRows(Ownership settled, @Nullable RegisterKey cursor) {
+        CompletableFuture<Optional<RegisterKey>> page = store.write(tables -> views.isIn(settled.stage(), tables)
+                ? StoredOwnership.setAside(tables, settled, partition -> !settled.owns(rpc.self(), partition), cursor)
+                : Optional.empty());
+        loop.when(page, (next, failure) -> {
+            if (next == null) {
+                log.debug("registers of an earlier ownership stay: {}", String.valueOf(failure));
+            } else {
+                next.ifPresent(key -> setAsideFormerRows(settled, key));
+            }
+        });
     }
 
     private boolean isMine(Ownership ownership) {
@@ -112,7 +150,7 @@ public final class RegisterTransfer {
         if (stage != forStage || ownership == null) {
             return;
         }
-        if (ownership.hasEnded() && loop.nanoTime() - lastPageNanos > PATIENCE.toNanos()) {
+        if (ownership.hasEnded() && hasLostPatience()) {
             views.move();
         } else if (ownership.hasEnded() || isMine(ownership)) {
             advance();
@@ -120,40 +158,53 @@ public final class RegisterTransfer {
         }
     }
 
+    private boolean hasLostPatience() {
+        return loop.nanoTime() - lastPageNanos > PATIENCE.toNanos();
+    }
+
     private void advance() {
         Ownership ownership = views.known().orElse(null);
-        if (ownership == null || ownership.stage() != stage || !isMine(ownership)) {
+        if (ownership == null || ownership.stage() != stage || !isMine(ownership) || mayWait(ownership)) {
             return;
         }
-        if (isComplete(ownership)) {
+        // The rows of this node count only where it was an owner.
+        List<NodeId> sources = Arrays.stream(partitions)
+                .mapToObj(ownership.current()::ownerSets)
+                .flatMap(List::stream)
+                .distinct()
+                .filter(owners -> !hasMergedEnoughOf(owners))
+                .flatMap(List::stream)
+                .toList();
+        if (sources.isEmpty()) {
             log.info("stage {}: merged registers from {} old owners", stage, merged.size());
-            views.learn(ownership.withSynced(rpc.self()));
-            return;
+            views.learn(ownership.withSynced(Set.of(rpc.self())));
         }
-        for (NodeId old : ownership.current().ids()) {
+        for (NodeId old : sources) {
             if (!merged.contains(old) && pulling.add(old)) {
-                pull(old, stage, null);
+                pull(old, stage);
             }
         }
     }
 
-    private boolean isComplete(Ownership ownership) {
-        Ring after = ownership.readers().ring();
-        for (int partition = 0; partition < after.partitions(); partition++) {
-            if (after.owners(partition).contains(rpc.self()) && ownership.changes(partition)) {
-                // The rows of this node count only where it was an owner.
-                for (List<NodeId> old : ownership.current().ownerSets(partition)) {
-                    int needed = plantedBug == PlantedViewBug.MERGES_FROM_ONE ? 1 : Ring.majority(old.size());
-                    if (old.stream().filter(merged::contains).count() < needed) {
-                        return false;
-                    }
-                }
-            }
-        }
-        return true;
+    /** Whether other nodes will settle the view without this one. */
+    private boolean mayWait(Ownership ownership) {
+        Predicate<NodeId> willBeReady = node -> !node.equals(rpc.self())
+                && (rpc.reachable(node) || ownership.synced().contains(node));
+        boolean needed = !pulling.isEmpty() || (partitions.length > 0 && hasLostPatience());
+        // A view that moves no registers is settled by the first node that reports.
+        return !needed
+                && Arrays.stream(partitions).allMatch(partition -> ownership.newcomersSuffice(partition, willBeReady))
+                && !ownership.isSynced();
     }
 
-    private void pull(NodeId old, long forStage, @Nullable RegisterKey cursor) {
+    private boolean hasMergedEnoughOf(List<NodeId> oldOwners) {
+        return plantedBug == PlantedViewBug.MERGES_FROM_ONE
+                ? oldOwners.stream().anyMatch(merged::contains)
+                : Ownership.isMajority(oldOwners, merged::contains);
+    }
+
+    private void pull(NodeId old, long forStage) {
+        RegisterKey cursor = cursors.get(old);
         WireWriter request = new WireWriter()
                 .u8(MessageKind.SYNC_PULL.code())
                 .int64(forStage)
@@ -185,7 +236,7 @@ public final class RegisterTransfer {
     private void take(NodeId old, long forStage, WireReader answer) {
         if (answer.u8() == OTHER_STAGE) {
             pulling.remove(old);
-            views.exchange(old);
+            views.gossip().exchange(old);
             return;
         }
         lastPageNanos = loop.nanoTime();
@@ -199,7 +250,8 @@ public final class RegisterTransfer {
             if (!Boolean.TRUE.equals(done)) {
                 pulling.remove(old);
             } else if (next != null) {
-                pull(old, forStage, next);
+                cursors.put(old, next);
+                pull(old, forStage);
             } else {
                 merged.add(old);
                 advance();
@@ -222,12 +274,25 @@ public final class RegisterTransfer {
     private void answerPull(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder) {
         long asked = head.int64();
         RegisterKey cursor = head.bool() ? head.register() : null;
+        awaitStage(asked, loop.nanoTime() + RETRY.toNanos(), () -> answerPull(from, asked, cursor, responder));
+    }
+
+    /** A pull often comes while this node still stores the stage. A refusal would cost both nodes more messages. */
+    private void awaitStage(long asked, long deadlineNanos, Runnable then) {
+        if (views.known().map(Ownership::stage).orElse(0L) < asked && deadlineNanos - loop.nanoTime() > 0) {
+            loop.schedule(LOOK_AGAIN, () -> awaitStage(asked, deadlineNanos, then));
+        } else {
+            then.run();
+        }
+    }
+
+    private void answerPull(NodeId from, long asked, @Nullable RegisterKey cursor, Transport.Responder responder) {
         Ownership ownership = views.known().orElse(null);
         boolean tooEarly =
                 plantedBug == PlantedViewBug.SERVES_BEFORE_ENTERING && ownership != null && ownership.stage() < asked;
         if (ownership == null || (ownership.stage() != asked && !tooEarly)) {
             responder.respond(Message.of(new WireWriter().u8(OTHER_STAGE).toBuffer()));
-            loop.execute(() -> views.exchange(from));
+
             return;
         }
         lastPageNanos = loop.nanoTime();
@@ -246,45 +311,19 @@ public final class RegisterTransfer {
         if (!views.isIn(ownership.stage(), tables)) {
             return new WireWriter().u8(OTHER_STAGE);
         }
-        List<RegisterRow> looked = tables.registersAfter(cursor, PAGE_ROWS);
-        List<RegisterRow> sent = new ArrayList<>();
-        RegisterKey last = null;
-        int bytes = 0;
-        for (RegisterRow row : looked) {
-            last = row.key();
-            if (moves(ownership, row.key(), newOwner)) {
-                sent.add(row);
-                bytes += row.value().length + row.memory().length;
-            }
-            if (bytes > PAGE_BYTES) {
-                break;
-            }
-        }
-        boolean more = last != null
-                && (looked.size() == PAGE_ROWS
-                        || !last.equals(looked.get(looked.size() - 1).key()));
+        Ring before = ownership.current().ring();
+        ShardPage page = ShardPage.read(
+                tables,
+                cursor,
+                before,
+                partition -> plantedBug == PlantedViewBug.SERVES_BEFORE_ENTERING
+                        || (before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition)));
         WireWriter out = new WireWriter()
                 .u8(ROWS_FOLLOW)
-                .list(sent, RegisterTransfer::writeRow)
-                .bool(more);
-        if (more && last != null) {
-            out.register(last);
-        }
+                .list(page.rows(), RegisterTransfer::writeRow)
+                .bool(page.next().isPresent());
+        page.next().ifPresent(out::register);
         return out;
-    }
-
-    private boolean moves(Ownership ownership, RegisterKey key, NodeId newOwner) {
-        if (key.bucket().equals(Views.VIEW_BUCKET)) {
-            return false;
-        }
-        if (plantedBug == PlantedViewBug.SERVES_BEFORE_ENTERING) {
-            return true;
-        }
-        Ring after = ownership.readers().ring();
-        int partition = after.partitionOf(key.bucket(), key.shard());
-        return ownership.changes(partition)
-                && after.owners(partition).contains(newOwner)
-                && ownership.current().ring().owners(partition).contains(rpc.self());
     }
 
     static void writeRow(WireWriter out, RegisterRow row) {

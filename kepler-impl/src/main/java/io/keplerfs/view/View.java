@@ -7,6 +7,7 @@ import io.keplerfs.ring.RingMember;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,7 @@ public final class View {
     private final long lineage;
     private final boolean bridge;
     private final List<ViewMember> members;
+    private final List<NodeId> ids;
     private final List<NodeId> departed;
     /**
      * The rings of known views. Most views that arrive in a message or are read from disk are known, and computing a
@@ -85,6 +87,7 @@ public final class View {
         this.bridge = bridge;
         this.members =
                 members.stream().sorted(Comparator.comparing(ViewMember::id)).toList();
+        this.ids = this.members.stream().map(ViewMember::id).toList();
         this.departed = List.copyOf(departed);
     }
 
@@ -123,7 +126,7 @@ public final class View {
     }
 
     public List<NodeId> ids() {
-        return members.stream().map(ViewMember::id).toList();
+        return ids;
     }
 
     /** The members that own data: all that are not draining. */
@@ -159,7 +162,8 @@ public final class View {
     }
 
     public Optional<ViewMember> member(NodeId node) {
-        return members.stream().filter(m -> m.id().equals(node)).findFirst();
+        int at = Collections.binarySearch(ids, node);
+        return at < 0 ? Optional.empty() : Optional.of(members.get(at));
     }
 
     /** The next view of the same history. */

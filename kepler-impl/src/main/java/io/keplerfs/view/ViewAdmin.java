@@ -172,7 +172,7 @@ public final class ViewAdmin {
         loop.execute(() -> {
             CompletableFuture<?>[] asked = named.stream()
                     .filter(id -> !id.equals(rpc.self()))
-                    .map(views::learnFrom)
+                    .map(views.gossip()::learnFrom)
                     .toArray(CompletableFuture[]::new);
             loop.when(CompletableFuture.allOf(asked), (all, failure) -> {
                 if (failure != null) {
@@ -194,8 +194,7 @@ public final class ViewAdmin {
                             new PreconditionFailedException("this node knows no view yet, so it cannot force one"));
             checkForce(known, named);
             List<ViewMember> survivors = named.stream()
-                    .map(id ->
-                            known.newest().member(id).or(() -> known.current().member(id)))
+                    .map(known::member)
                     .flatMap(Optional::stream)
                     .map(member -> member.withDraining(false))
                     .toList();
@@ -229,7 +228,7 @@ public final class ViewAdmin {
                     "a view can only be forced on one of its survivors, but this node is not named");
         }
         for (NodeId id : named) {
-            if (!known.allMembers().contains(id)) {
+            if (known.member(id).isEmpty()) {
                 throw new PreconditionFailedException("node " + id + " is not a member of " + known.newest());
             }
         }
@@ -248,19 +247,7 @@ public final class ViewAdmin {
 
     private static boolean isMajorityLost(Ownership known, Set<NodeId> named) {
         List<NodeId> voters = known.current().ring().voters(Ring.MAX_VOTERS);
-        if (isMinority(voters, named)) {
-            return true;
-        }
-        for (int partition = 0; partition < known.current().ring().partitions(); partition++) {
-            if (known.ownerSets(partition).stream().anyMatch(owners -> isMinority(owners, named))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static boolean isMinority(List<NodeId> of, Set<NodeId> named) {
-        return of.stream().filter(named::contains).count() < Ring.majority(of.size());
+        return !Ownership.isMajority(voters, named::contains) || known.writableShare(named) < 1;
     }
 
     private Optional<MemberInfo> memberInfo(NodeId node) {

@@ -6,24 +6,15 @@ import io.keplerfs.register.OwnerLookup;
 import io.keplerfs.register.OwnerSets;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.ring.Ring;
-import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
-import io.keplerfs.spi.Lane;
-import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -32,46 +23,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the views that this node knows and exchanges them with other nodes. Confined to the loop, except where a
- * method says otherwise.
+ * Tells the rest of the node who owns what, and enters the stages that this node learns of. Confined to the loop, except
+ * where a method says otherwise.
  *
  * <p>Knowledge only grows ({@link Ownership#merge}), so nodes can send it in any order and repeat it. A change is
- * durable before the rest of the node hears of it. {@link #stage} rises in the transaction that stores the change. So an
- * owner that has entered a transition never again accepts a message of the view before.
- *
- * <pre>
- * offer and answer:  u8 kind (offer only) | uuid cluster id | long cluster time | bool known | [ ownership ]
- * </pre>
+ * durable before the rest of the node hears of it. The old {@link #stage} ends in the transaction that stores the change. So
+ * an owner that has entered a transition never again accepts a message of the view before.
  */
 public final class Views implements OwnerLookup, OwnershipStageGate {
-    private static final UUID NO_CLUSTER = new UUID(0, 0);
-    private static final String OWNERSHIP = "ownership";
-    private static final String CLUSTER = "cluster";
-    private static final Duration COMPARE_EVERY = Duration.ofSeconds(1);
-    private static final Duration EXCHANGE_TIMEOUT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(Views.class);
 
     private final Loop loop;
-    private final Rpc rpc;
+    private final NodeId self;
     private final Store store;
+    private final StoredOwnership stored;
+    private final ViewGossip gossip;
     private final FormerClusters formerClusters;
     private final PlantedViewBug plantedBug;
     private final List<Consumer<Ownership>> listeners = new ArrayList<>();
     private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
-    private final Set<NodeId> exchanging = new HashSet<>();
-    /** Peers with news that came while an exchange with them was under way. */
-    private final Set<NodeId> exchangeAgain = new HashSet<>();
 
     /** The newest knowledge, perhaps not yet durable. */
     private @Nullable Ownership newest;
 
+    private boolean storing;
     private boolean changingCluster;
     /** The stage that could not be stored, 0 if the last one was stored. It limits the log to one line per stage. */
     private long unstoredStage;
     /** The newest durable knowledge. Written on the loop and read by any thread. */
     private volatile @Nullable Ownership applied;
-    /** Written only in transactions of the store. */
-    private volatile long durableStage;
 
     private volatile @Nullable UUID clusterId;
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
@@ -83,26 +63,19 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     Views(Loop loop, Rpc rpc, Store store, PlantedViewBug plantedBug) {
         this.plantedBug = plantedBug;
         this.loop = loop;
-        this.rpc = rpc;
+        this.self = rpc.self();
         this.store = store;
         this.formerClusters = new FormerClusters(loop, store, rpc.self());
-        rpc.serve(MessageKind.VIEW_OFFER, this::answerOffer);
+        this.stored = new StoredOwnership(self);
+        this.gossip = new ViewGossip(loop, rpc, this, formerClusters);
     }
 
     /** Reads what was known before the restart. Call it once, before any message arrives, and not on the loop. */
     public void load() {
-        Optional<byte[]> cluster = store.read(tables -> tables.setting(CLUSTER)).join();
-        cluster.filter(bytes -> bytes.length > 0).ifPresent(bytes -> clusterId = new WireReader(bytes).uuid());
-        Optional<byte[]> known = store.read(tables -> tables.setting(OWNERSHIP)).join();
-        known.filter(bytes -> bytes.length > 0).ifPresent(bytes -> {
-            Ownership ownership = Ownership.read(new WireReader(bytes));
-            newest = ownership;
-            applied = ownership;
-            durableStage = ownership.stage();
-            if (!ownership.hasEnded()) {
-                whenKnown.complete(ownership);
-            }
-        });
+        clusterId = store.read(StoredOwnership::cluster).join().orElse(null);
+        applied = store.read(stored::load).join().orElse(null);
+        newest = applied;
+        ownership().ifPresent(whenKnown::complete);
         formerClusters.load();
     }
 
@@ -111,21 +84,12 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         if (applied != null && applied.hasEnded()) {
             leave(null, applied);
         }
-        compare();
+        gossip.start();
     }
 
-    /** Compares with one random member every second, in case news was lost. */
-    private void compare() {
-        Ownership now = applied;
-        if (now != null) {
-            List<NodeId> others = now.allMembers().stream()
-                    .filter(node -> !node.equals(rpc.self()) && rpc.reachable(node))
-                    .toList();
-            if (!others.isEmpty()) {
-                exchange(others.get(loop.random().nextInt(others.size())));
-            }
-        }
-        loop.schedule(COMPARE_EVERY, this::compare);
+    /** Exchanges knowledge with other nodes. */
+    ViewGossip gossip() {
+        return gossip;
     }
 
     /** Adds a listener for durable changes. It runs on the loop. */
@@ -143,7 +107,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      * member.
      */
     public static long memberSince(Store.Snapshot tables) {
-        return FormerOwnershipRows.memberSince(tables).orElse(0L);
+        return StoredOwnership.memberSince(tables);
     }
 
     /**
@@ -198,12 +162,12 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
 
     @Override
     public long stage(Store.Snapshot tables) {
-        return durableStage;
+        return stored.openStage();
     }
 
     /** Whether this node is in that stage, and has not begun to move its registers to another cluster. */
     boolean isIn(long stage, Store.Snapshot tables) {
-        return durableStage == stage && !FormerClusters.isLeaving(tables, clusterId);
+        return stored.openStage() == stage && !FormerClusters.isLeaving(tables, clusterId);
     }
 
     @Override
@@ -212,35 +176,32 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         if (now == null || now.hasEnded()) {
             return OwnerSets.UNKNOWN;
         }
-        if (key.bucket().equals(VIEW_BUCKET)) {
-            boolean decidable = key.key().equals(Long.toString(now.current().epoch() + 1));
-            return decidable
-                    ? new OwnerSets(
-                            now.current().clusterId(),
-                            now.stage(),
-                            List.of(now.current().ring().voters(Ring.MAX_VOTERS)))
-                    : new OwnerSets(now.current().clusterId(), now.stage(), List.of());
+        View view = now.current();
+        if (!key.bucket().equals(VIEW_BUCKET)) {
+            int partition = view.ring().partitionOf(key.bucket(), key.shard());
+            return new OwnerSets(view.clusterId(), now.stage(), now.ownerSets(partition));
         }
-        int partition = now.current().ring().partitionOf(key.bucket(), key.shard());
-        return new OwnerSets(now.current().clusterId(), now.stage(), now.ownerSets(partition));
+        boolean decidable = key.key().equals(Long.toString(view.epoch() + 1));
+        return new OwnerSets(
+                view.clusterId(), now.stage(), decidable ? List.of(view.ring().voters(Ring.MAX_VOTERS)) : List.of());
     }
 
     /** Thread-safe. */
     @Override
     public void peerIsAhead(NodeId peer, long stage) {
-        loop.execute(() -> exchange(peer));
+        loop.execute(() -> gossip.exchange(peer));
     }
 
     @Override
     public void peerIsBehind(NodeId peer, long stage) {
-        exchange(peer);
+        gossip.exchange(peer);
     }
 
     /** Founds a cluster with this node as its only member. Call it on the loop. The node must have no view. */
-    void found(UUID newClusterId, ViewMember self, int replication) {
+    void found(UUID newClusterId, ViewMember founder, int replication) {
         clusterId = newClusterId;
         loop.time().advanceTo(loop.wallMillis());
-        learn(Ownership.settled(new View(newClusterId, replication, 1, List.of(self))));
+        learn(Ownership.settled(new View(newClusterId, replication, 1, List.of(founder))));
     }
 
     /**
@@ -251,7 +212,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      */
     void changeCluster(Optional<UUID> otherCluster, Consumer<Boolean> done) {
         changingCluster = true;
-        loop.when(store.write(tables -> dissolve(tables, otherCluster)), (happened, failure) -> {
+        loop.when(store.write(tables -> stored.dissolve(tables, otherCluster)), (happened, failure) -> {
             changingCluster = false;
             if (Boolean.TRUE.equals(happened)) {
                 if (whenKnown.isDone()) {
@@ -261,6 +222,8 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                 applied = null;
                 clusterId = otherCluster.orElse(null);
             }
+            openStage();
+            storeNewest();
             done.accept(Boolean.TRUE.equals(happened));
         });
     }
@@ -268,18 +231,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Whether {@link #changeCluster} is at work. Call it on the loop. */
     boolean isChangingCluster() {
         return changingCluster;
-    }
-
-    private boolean dissolve(Store.Transaction tables, Optional<UUID> otherCluster) {
-        if (!tables.hasNoRegisters()) {
-            return false;
-        }
-        durableStage = 0;
-        tables.putSetting(OWNERSHIP, new byte[0]);
-        tables.putSetting(
-                CLUSTER,
-                otherCluster.map(id -> new WireWriter().uuid(id).toBytes()).orElse(new byte[0]));
-        return true;
     }
 
     /** Merges what another node knows into what this node knows. Call it on the loop. */
@@ -302,16 +253,48 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             return;
         }
         newest = merged;
-        loop.when(store.write(tables -> persist(tables, merged)), (stored, failure) -> {
+        storeNewest();
+    }
+
+    /** Stores one change at a time. All news that come meanwhile share the next transaction. */
+    private void storeNewest() {
+        if (!storing && !changingCluster && newest != null && !newest.equals(applied)) {
+            storing = true;
+            store(applied, newest, null);
+        }
+    }
+
+    private void store(@Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
+        loop.when(store.write(tables -> enter(tables, before, after, cursor)), (next, failure) -> {
+            if (next != null && next.isPresent() && !changingCluster) {
+                store(before, after, next.get());
+                return;
+            }
+            storing = false;
             if (failure != null) {
-                reportUnstored(merged, failure);
+                reportUnstored(after, failure);
                 // What was not stored counts as unknown, so the next peer can tell it again.
                 newest = applied;
-            } else {
+                openStage();
+            } else if (next != null && next.isEmpty()) {
                 unstoredStage = 0;
-                apply(merged);
+                apply(after);
             }
+            storeNewest();
         });
+    }
+
+    private Optional<RegisterKey> enter(
+            Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
+        HybridClock.begin(tables, loop);
+        return stored.enter(tables, before, after, cursor);
+    }
+
+    /** Answers requests again, unless a transaction that ends the stage may be under way. */
+    private void openStage() {
+        if (!storing && !changingCluster) {
+            known().ifPresent(stored::open);
+        }
     }
 
     private void reportUnstored(Ownership ownership, Throwable failure) {
@@ -321,45 +304,24 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         unstoredStage = ownership.stage();
     }
 
-    private boolean persist(Store.Transaction tables, Ownership ownership) {
-        Optional<Ownership> before = tables.setting(OWNERSHIP)
-                .filter(bytes -> bytes.length > 0)
-                .map(bytes -> Ownership.read(new WireReader(bytes)));
-        FormerOwnershipRows.setAside(tables, rpc.self(), before, ownership);
-        WireWriter out = new WireWriter();
-        ownership.write(out);
-        tables.putSetting(OWNERSHIP, out.toBytes());
-        // Stored together with the view. A founder that knew only its cluster would wait for ever for a view.
-        tables.putSetting(
-                CLUSTER, new WireWriter().uuid(ownership.current().clusterId()).toBytes());
-        HybridClock.begin(tables, loop);
-        durableStage = ownership.stage();
-        return true;
-    }
-
     private void apply(Ownership ownership) {
         Ownership before = applied;
         if (!ownership.current().clusterId().equals(clusterId)) {
             return;
         }
-        boolean stageChanged = before == null || before.stage() != ownership.stage();
+        applied = ownership;
+        openStage();
         if (ownership.hasEnded()) {
             leave(before, ownership);
             return;
         }
-        applied = ownership;
         whenKnown.complete(ownership);
-        if (stageChanged) {
+        if (before == null || before.stage() != ownership.stage()) {
             report(before, ownership);
         }
-        // The work goes on in the listeners: RegisterTransfer, and in repair Rebalance, ReferenceFetcher and
-        // DrainCompletion.
+        gossip.spread(before, ownership);
+        // The work goes on in the listeners: RegisterTransfer moves the registers, and the package repair the chunks.
         listeners.forEach(listener -> listener.accept(ownership));
-        if (stageChanged || ownership.next().isPresent()) {
-            ownership.allMembers().stream()
-                    .filter(node -> !node.equals(rpc.self()))
-                    .forEach(this::exchange);
-        }
     }
 
     /**
@@ -368,14 +330,14 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      * move these.
      */
     private void leave(@Nullable Ownership before, Ownership ended) {
-        applied = ended;
+
         if (before == null || !before.hasEnded()) {
             if (whenKnown.isDone()) {
                 whenKnown = new CompletableFuture<>();
             }
             log.info("this cluster joins cluster {} of {}", ended.newest().clusterId(), ended.newest());
         }
-        ended.current().ids().stream().filter(node -> !node.equals(rpc.self())).forEach(this::exchange);
+        gossip.spread(before, ended);
         if (ended.isSynced()
                 || formerClusters.endOf(ended.current().clusterId()).isPresent()) {
             move();
@@ -395,7 +357,8 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         }
         changingCluster = true;
         Ownership other = Ownership.settled(ended.newest());
-        formerClusters.leave(ended, tables -> persist(tables, other), () -> {
+        // No register is left by then, so one transaction enters the other cluster.
+        formerClusters.leave(ended, tables -> enter(tables, ended, other, null), () -> {
             changingCluster = false;
             clusterId = other.current().clusterId();
             newest = other;
@@ -414,7 +377,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             log.warn(
                     "the operator has forced {} because a majority was lost. Data that only the lost nodes had is gone{}",
                     now.newest(),
-                    now.newest().has(rpc.self())
+                    now.newest().has(self)
                             ? ""
                             : ". This node is not a survivor, so its registers are set aside if it joins again");
         }
@@ -442,90 +405,5 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     void force(List<ViewMember> survivors) {
         Ownership forced = Objects.requireNonNull(newest, "no view to force").forced(survivors);
         learn(plantedBug == PlantedViewBug.FORCES_WITHOUT_BRIDGE ? Ownership.settled(forced.newest()) : forced);
-    }
-
-    /**
-     * Merges what a peer knows. Call it on the loop. The future completes there with what the peer knows, perhaps of
-     * another cluster. It fails if the peer does not answer.
-     */
-    CompletableFuture<Offer> learnFrom(NodeId peer) {
-        CompletableFuture<Offer> learnt = new CompletableFuture<>();
-        loop.when(ask(peer, EXCHANGE_TIMEOUT), (told, failure) -> {
-            if (told == null) {
-                learnt.completeExceptionally(Objects.requireNonNullElseGet(failure, IllegalStateException::new));
-            } else {
-                learn(told);
-                learnt.complete(told);
-            }
-        });
-        return learnt;
-    }
-
-    /** Asks a peer what it knows, without merging that. Fails if the peer does not answer. Thread-safe. */
-    CompletableFuture<Offer> ask(NodeId peer, Duration timeout) {
-        return rpc.call(peer, Lane.CONTROL, offer(), timeout)
-                .thenApply(answer -> Offer.read(new WireReader(answer.head())));
-    }
-
-    private Message offer() {
-        return Message.of(encode(new WireWriter().u8(MessageKind.VIEW_OFFER.code()), applied)
-                .toBuffer());
-    }
-
-    /** Exchanges knowledge with a peer, in both directions. */
-    void exchange(NodeId peer) {
-        if (!exchanging.add(peer)) {
-            exchangeAgain.add(peer);
-            return;
-        }
-        loop.when(learnFrom(peer), (learnt, failure) -> {
-            exchanging.remove(peer);
-            if (exchangeAgain.remove(peer)) {
-                exchange(peer);
-            }
-        });
-    }
-
-    private void answerOffer(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder) {
-        Offer offered = Offer.read(head);
-        loop.execute(() -> {
-            learn(offered);
-            // A member that was away does not know the end of its cluster.
-            Ownership told = formerClusters.endOf(offered.clusterId()).orElse(applied);
-            responder.respond(Message.of(encode(new WireWriter(), told).toBuffer()));
-        });
-    }
-
-    private WireWriter encode(WireWriter out, @Nullable Ownership now) {
-        UUID id = clusterId;
-        UUID cluster = now == null ? id : now.current().clusterId();
-        out.uuid(cluster == null ? NO_CLUSTER : cluster)
-                .int64(loop.time().millis())
-                .bool(now != null);
-        if (now != null) {
-            now.write(out);
-        }
-        return out;
-    }
-
-    private void learn(Offer offer) {
-        if (offer.ownership() != null && offer.clusterId().equals(clusterId)) {
-            loop.time().advanceTo(offer.clusterMillis());
-            learn(offer.ownership());
-        }
-    }
-
-    /**
-     * What a node knows.
-     *
-     * @param clusterId the cluster that the node is in or wants to join
-     * @param clusterMillis the time of that cluster
-     * @param ownership null if the node knows no view
-     */
-    record Offer(
-            UUID clusterId, long clusterMillis, @Nullable Ownership ownership) {
-        private static Offer read(WireReader in) {
-            return new Offer(in.uuid(), in.int64(), in.bool() ? Ownership.read(in) : null);
-        }
     }
 }

@@ -12,6 +12,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -110,7 +111,17 @@ class AcceptorTest {
 
         assertThat(merged.accepted()).isEqualTo(ballot(5));
         assertThat(accept(merged, 6, value(6)).answer()).isInstanceOf(Refused.class);
-        assertThat(Acceptor.query(merged, false).voted()).isTrue();
+    }
+
+    @Test
+    void aMergeEndsTheVoteForAValueOnlyIfTheOldOwnerHasPromisedWithoutIt() {
+        RegisterRow own = accepted(UNTOUCHED, 5, value(5));
+        RegisterRow inherited = Acceptor.merge(promised(UNTOUCHED, 7), own);
+
+        assertThat(List.of(promised(UNTOUCHED, 7), inherited, promised(own, 7), promised(UNTOUCHED, 4)))
+                .extracting(
+                        old -> Acceptor.query(Acceptor.merge(own, old), false).voted())
+                .containsExactly(false, false, true, true);
     }
 
     @Test

@@ -27,6 +27,8 @@ record PlantedBugs(String proposer, Set<SimStore.DiskBug> disk, Set<TransferBug>
         DROPS_PROMISES,
         /** A new owner counts what it merged below its promise as its own vote. */
         VOTES_FOR_INHERITED,
+        /** A new owner keeps its vote for a value although an old owner has promised a later ballot without it. */
+        KEEPS_VOTE_BELOW_PROMISE,
         /** The gate does not look at the stage in the transaction. */
         GATE_NOT_IN_TRANSACTION
     }

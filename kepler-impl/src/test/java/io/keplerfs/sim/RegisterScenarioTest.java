@@ -228,6 +228,33 @@ class RegisterScenarioTest {
     }
 
     @Test
+    void aWriteThatOneOldOwnerHasGetsNoMajorityByBeingMerged() {
+        assertThat(readsAfterTwoUnfinishedWrites(PlantedBugs.NONE)).containsExactly(version(2), version(2));
+        assertThat(readsAfterTwoUnfinishedWrites(PlantedBugs.of(TransferBug.KEEPS_VOTE_BELOW_PROMISE)))
+                .containsExactly(version(2), version(3));
+    }
+
+    /**
+     * Only owner 2 accepts a put. A later swap of the old value is prepared at owners 1 and 3, and only 3 accepts it. The new
+     * owners 2 and 4 merge first from 2 and then from 1. One reader asks these two, the next one 3 and 4.
+     */
+    private static List<VersionId> readsAfterTwoUnfinishedWrites(PlantedBugs bugs) {
+        SimCluster cluster = new SimCluster(bugs);
+        cluster.put(1, 1);
+        cluster.pass(Duration.ofMillis(20));
+        cluster.network.courier((from, to, kind) -> to.equals(id(2)) && kind == MessageKind.ACCEPT ? 0 : Courier.LOST);
+        cluster.await(cluster.at(5).change(KEY, version(2), false, Change.overwriteWith(new byte[1]), false, SHORT));
+        cluster.network.courier((from, to, kind) ->
+                to.equals(id(3)) || (kind == MessageKind.PREPARE && to.equals(id(1))) ? 0 : Courier.LOST);
+        cluster.await(cluster.at(5).change(KEY, version(3), false, SimCluster.swap(1, 3), false, SHORT));
+        cluster.network.courier((from, to, kind) -> to.equals(id(3)) ? Courier.LOST : to.equals(id(1)) ? 4 : 0);
+        move(cluster, 4, 2);
+        List.of(2, 4, 5).forEach(node -> cluster.node(node).ownership().enter(SimOwnership.NEW));
+        cluster.pass(Duration.ofMillis(10));
+        return List.of(cluster.read(4).id(), readByNewOwners(cluster, 3));
+    }
+
+    @Test
     void aMergedValueIsNoVoteOfTheNewOwner() {
         assertThat(successorsAroundAMerge(PlantedBugs.NONE)).isEqualTo(1);
         assertThat(successorsAroundAMerge(PlantedBugs.of(TransferBug.VOTES_FOR_INHERITED)))

@@ -256,11 +256,14 @@ final class RegisterSimulation {
         });
     }
 
-    /** Announces the transition, lets the new owners merge, and declares the new view when a majority of them is ready. */
+    /**
+     * Announces the transition, lets the new owners merge, and declares the new view when a majority of them is ready. In half
+     * of the runs only the newcomers merge.
+     */
     private void planMove() {
         long begin = (long) (random.nextDouble(0, 12) * paceMillis * 1e6);
         announce(SimOwnership.BOTH, begin);
-        loop.after(begin, this::watchMove);
+        loop.after(begin, () -> watchMove(begin % 2 == 0));
     }
 
     private void announce(long stage, long delayNanos) {
@@ -274,11 +277,12 @@ final class RegisterSimulation {
         }
     }
 
-    private void watchMove() {
+    private void watchMove(boolean allMerge) {
         List<SimNode> owners = nodes.stream()
                 .filter(node -> script.after().contains(node.id()))
+                .filter(node -> allMerge || !script.before().contains(node.id()))
                 .toList();
-        if (owners.stream().filter(node -> node.ownership().isSynced()).count() >= 2) {
+        if (owners.stream().filter(node -> node.ownership().isSynced()).count() >= (allMerge ? 2 : owners.size())) {
             announce(SimOwnership.NEW, 0);
             return;
         }
@@ -286,7 +290,7 @@ final class RegisterSimulation {
             node.ownership().enter(SimOwnership.BOTH);
             node.ownership().pull();
         });
-        loop.after((long) (random.nextDouble(0.5, 2.5) * paceMillis * 1e6), this::watchMove);
+        loop.after((long) (random.nextDouble(0.5, 2.5) * paceMillis * 1e6), () -> watchMove(allMerge));
     }
 
     private void removeTombstonesAgain() {

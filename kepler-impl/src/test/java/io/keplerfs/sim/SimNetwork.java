@@ -57,6 +57,7 @@ public final class SimNetwork {
     private final SplittableRandom random;
     private final Map<NodeId, Port> ports = new HashMap<>();
     private final Set<Link> cut = new HashSet<>();
+    private final Map<MessageKind, Long> bytes = new EnumMap<>(MessageKind.class);
     private Weather weather;
     private Courier courier = (from, to, kind) -> 0;
 
@@ -72,6 +73,11 @@ public final class SimNetwork {
 
     public void courier(Courier next) {
         courier = next;
+    }
+
+    /** Returns the size of all requests of this kind that have arrived, and of their answers. */
+    long bytes(MessageKind kind) {
+        return bytes.getOrDefault(kind, 0L);
     }
 
     /** Attaches a node after a start. It replaces the run before. */
@@ -182,6 +188,7 @@ public final class SimNetwork {
         private void handle(Port caller, ByteBuffer head, ByteBuffer body, CompletableFuture<Message> answer) {
             MessageKind kind = kind(head);
             world.note(caller.id + " > " + id + " " + kind + " " + checksum(head));
+            bytes.merge(kind, (long) head.remaining(), Long::sum);
             WireReader reader = new WireReader(head);
             reader.u8();
             Server server = Objects.requireNonNull(servers.get(kind), () -> "node " + id + " serves no " + kind);
@@ -195,6 +202,7 @@ public final class SimNetwork {
                         return;
                     }
                     ByteBuffer back = copy(response.head());
+                    bytes.merge(kind, (long) back.remaining(), Long::sum);
                     send(() -> {
                         world.note(caller.id + " < " + id + " " + kind + " " + checksum(back));
                         answer.complete(new Message(copy(back), copy(response.body())));

@@ -20,7 +20,7 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -50,7 +50,7 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
     private final Loop loop;
     private final Rpc rpc;
     private final Store store;
-    private final Map<NodeId, RegisterRow> pulled = new HashMap<>();
+    private final Map<NodeId, RegisterRow> pulled = new LinkedHashMap<>();
     private long known = OLD;
     private boolean synced;
 
@@ -155,6 +155,9 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
         } else if (script.bugs().has(TransferBug.VOTES_FOR_INHERITED)) {
             RegisterRow merged = Acceptor.merge(promising(own, own.accepted()), promising(old, old.accepted()));
             return promising(merged, Acceptor.merge(own, old).promised());
+        } else if (script.bugs().has(TransferBug.KEEPS_VOTE_BELOW_PROMISE)
+                && old.accepted().compareTo(own.accepted()) < 0) {
+            return promising(own, Acceptor.merge(own, old).promised());
         }
         return Acceptor.merge(own, old);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.register.ChangeResult;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
@@ -323,5 +324,45 @@ class ViewScenarioTest {
         script.awaitSettled(0, 1, 2, 3, 4, 5, 6);
 
         assertThat(script.read(3, key)).isEqualTo("meanwhile");
+    }
+
+    @Test
+    void theOwnersThatStayFinishAJoinIfTheNewNodeDiesOrIsStuck() {
+        for (boolean dies : List.of(true, false)) {
+            ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2);
+            script.network()
+                    .courier((from, to, kind) ->
+                            kind == MessageKind.SYNC_PULL && from.equals(id(3)) ? SimNetwork.Courier.LOST : 0);
+            startWithEmptyDisk(script, 3);
+            script.await(() -> known(script, 0).next().isPresent());
+            script.run(SOON);
+            assertThat(known(script, 0).next()).isPresent();
+
+            if (dies) {
+                script.node(3).crash();
+            }
+            script.run(dies ? SOON : Duration.ofMinutes(1));
+
+            assertThat(known(script, 0).current().has(id(3))).isTrue();
+        }
+    }
+
+    @Test
+    void aFormerOwnerSetsItsRegistersAsideLaterAndKeepsThoseItOwns() {
+        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2);
+        RegisterKey moved = ViewScript.keyOwnedBy(Set.of(id(1), id(2), id(3)), 4);
+        RegisterKey stays = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(3)), 4);
+        script.put(0, moved, "moved");
+        script.put(0, stays, "stays");
+        startWithEmptyDisk(script, 3);
+        script.awaitSettled(0, 1, 2, 3);
+
+        script.run(Duration.ofMinutes(29));
+        assertThat(script.node(0).text(moved)).isEqualTo("moved");
+        script.run(Duration.ofMinutes(2));
+
+        assertThat(script.node(0).text(moved)).isEmpty();
+        assertThat(script.node(0).text(stays)).isEqualTo("stays");
+        assertThat(script.read(0, moved)).isEqualTo("moved");
     }
 }

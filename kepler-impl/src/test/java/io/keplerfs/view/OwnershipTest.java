@@ -7,6 +7,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -43,9 +44,9 @@ class OwnershipTest {
     void aViewIsSettledWhenAMajorityOfItsOwnersHasMergedAndNotBefore() {
         Ownership moving = Ownership.settled(view(4, 1, 2, 3)).movingTo(view(5, 2, 3, 4));
 
-        Ownership one = moving.withSynced(id(4));
+        Ownership one = moving.withSynced(Set.of(id(3)));
         assertThat(one.stage()).isEqualTo(9);
-        Ownership two = one.withSynced(id(2));
+        Ownership two = one.withSynced(Set.of(id(2)));
         assertThat(two.stage()).isEqualTo(10);
         assertThat(two.current()).isEqualTo(view(5, 2, 3, 4));
         assertThat(two.next()).isEmpty();
@@ -55,8 +56,8 @@ class OwnershipTest {
     void knowledgeMergesInAnyOrder() {
         Ownership settled = Ownership.settled(view(4, 1, 2, 3));
         Ownership moving = settled.movingTo(view(5, 2, 3, 4));
-        Ownership left = moving.withSynced(id(2));
-        Ownership right = moving.withSynced(id(3));
+        Ownership left = moving.withSynced(Set.of(id(2)));
+        Ownership right = moving.withSynced(Set.of(id(3)));
 
         assertThat(settled.merge(moving)).isEqualTo(moving);
         assertThat(moving.merge(settled)).isEqualTo(moving);
@@ -79,7 +80,7 @@ class OwnershipTest {
     @Test
     void isReadBackAsItWasWritten() {
         Ownership moving =
-                Ownership.settled(view(4, 1, 2, 3)).movingTo(view(5, 2, 3, 4)).withSynced(id(3));
+                Ownership.settled(view(4, 1, 2, 3)).movingTo(view(5, 2, 3, 4)).withSynced(Set.of(id(3)));
         for (Ownership ownership : List.of(moving, Ownership.settled(view(9, 8)))) {
             WireWriter out = new WireWriter();
             ownership.write(out);
@@ -88,5 +89,24 @@ class OwnershipTest {
             assertThat(Ownership.read(in)).isEqualTo(ownership);
             in.end();
         }
+    }
+
+    @Test
+    void aViewIsSettledWhenAllNodesThatGainPartitionsHaveMerged() {
+        Ownership three = Ownership.settled(view(4, 1, 2, 3));
+
+        assertThat(three.movingTo(view(5, 2, 3, 4)).withSynced(Set.of(id(4))).next())
+                .isEmpty();
+        assertThat(three.movingTo(view(5, 3, 4, 5)).withSynced(Set.of(id(4))).next())
+                .isPresent();
+    }
+
+    /** A write on nodes 1 and 3 would be left on one of two owners, which is no majority. */
+    @Test
+    void ownersThatStayMustMergeIfNobodyReplacesTheOneThatGoes() {
+        Ownership moving = Ownership.settled(view(4, 1, 2, 3)).movingTo(view(5, 1, 2));
+
+        assertThat(moving.withSynced(Set.of(id(1))).next()).isPresent();
+        assertThat(moving.withSynced(Set.of(id(1), id(2))).next()).isEmpty();
     }
 }

@@ -10,19 +10,19 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Checks which registers a node keeps when it enters a stage. */
-class FormerOwnershipRowsTest {
+class StoredOwnershipTest {
     private static final UUID CLUSTER = new UUID(0, 99);
     private static final NodeId ME = id(4);
     private static final RegisterKey VIEW = new RegisterKey(OwnerLookup.VIEW_BUCKET, 0, "7");
 
     private final MemoryStore store = new MemoryStore(ME, Runnable::run);
+    private StoredOwnership stored = new StoredOwnership(ME);
 
     private static NodeId id(long number) {
         return new NodeId(new UUID(0, number));
@@ -36,9 +36,27 @@ class FormerOwnershipRowsTest {
         return new View(CLUSTER, 3, epoch, members);
     }
 
-    private void enter(Ownership before, Ownership after) {
+    /** Returns the number of transactions. */
+    private int enter(Ownership before, Ownership after) {
+        int transactions = 1;
+        for (RegisterKey cursor = page(before, after, null); cursor != null; cursor = page(before, after, cursor)) {
+            transactions++;
+        }
+        stored.open(after);
+        return transactions;
+    }
+
+    private RegisterKey page(Ownership before, Ownership after, RegisterKey cursor) {
+        return store.write(tables -> stored.enter(tables, before, after, cursor))
+                .join()
+                .orElse(null);
+    }
+
+    /** Puts a floor and 99 files into each of 64 shards. */
+    private void fillShards() {
         store.write(tables -> {
-                    FormerOwnershipRows.setAside(tables, ME, Optional.ofNullable(before), after);
+                    IntStream.range(0, 6400)
+                            .forEach(i -> tables.putRegister(row(new RegisterKey("b", i % 64, i < 64 ? "" : "k" + i))));
                     return true;
                 })
                 .join();
@@ -60,7 +78,7 @@ class FormerOwnershipRowsTest {
     }
 
     private List<RegisterKey> kept() {
-        return store.read(tables -> tables.registersAfter(null, 1000)).join().stream()
+        return store.read(tables -> tables.registersAfter(null, 10_000)).join().stream()
                 .map(RegisterRow::key)
                 .toList();
     }
@@ -115,5 +133,59 @@ class FormerOwnershipRowsTest {
         enter(moving, Ownership.settled(moving.newest()));
 
         assertThat(kept()).hasSize(65);
+    }
+
+    @Test
+    void aMemberSetsGainedShardsAsideInPagesAndAnswersInItsOldStageMeanwhile() {
+        Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4, 5, 6));
+        Ownership after = Ownership.settled(view(6, 2, 1, 3, 4, 6));
+        enter(null, before);
+        fillShards();
+        List<RegisterKey> staying = kept().stream()
+                .filter(key -> {
+                    int partition = after.current().ring().partitionOf(key.bucket(), key.shard());
+                    return before.owns(ME, partition) || !after.owns(ME, partition);
+                })
+                .toList();
+
+        assertThat(page(before, after, null)).isNotNull();
+        assertThat(kept()).hasSizeBetween(6400 - ShardPage.MAX_ROWS, 6399);
+        assertThat(stored.openStage()).isEqualTo(before.stage());
+
+        assertThat(enter(before, after)).isLessThan(6400 / ShardPage.MAX_ROWS / 2);
+        assertThat(kept()).isEqualTo(staying);
+    }
+
+    @Test
+    void aNodeThatHasBegunToSetOwnedRowsAsideNeverAnswersInAnEarlierStage() {
+        Ownership first = Ownership.settled(view(3, 2, 1, 2, 3, 4));
+        Ownership missed = first.movingTo(view(4, 0, 1, 2, 3));
+        Ownership again = Ownership.settled(view(5, 5, 1, 2, 3, 4));
+        enter(null, first);
+        fillShards();
+
+        page(first, again, null);
+        assertThat(stored.openStage()).isZero();
+
+        stored = new StoredOwnership(ME);
+        assertThat(store.read(stored::load).join()).contains(first);
+        assertThat(stored.openStage()).as("after a restart").isZero();
+        enter(first, missed);
+        assertThat(stored.openStage()).as("after old news").isZero();
+
+        enter(missed, again);
+        assertThat(stored.openStage()).isEqualTo(again.stage());
+        assertThat(kept()).isEmpty();
+    }
+
+    /** If the commit fails, the next attempt would set aside what the node has accepted in the new stage. */
+    @Test
+    void aNodeAnswersInNeitherStageUntilTheNewOneIsDurable() {
+        Ownership first = Ownership.settled(view(3, 2, 1, 2, 3, 4));
+        enter(null, first);
+
+        assertThat(page(first, first.movingTo(view(4, 2, 1, 2, 4)), null)).isNull();
+
+        assertThat(stored.openStage()).isZero();
     }
 }
