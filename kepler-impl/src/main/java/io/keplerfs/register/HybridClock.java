@@ -128,7 +128,8 @@ public final class HybridClock {
 
     private void complete(CompletableFuture<Ballot> waiting) {
         Optional<Ballot> made = next();
-        if (made.isPresent()) {
+        // After the last reserved ballot, the write that follows would wait for the store until its own timeout.
+        if (made.isPresent() && last < reserved) {
             waiting.complete(made.get());
         } else if (closed || !loop.time().isKnown()) {
             waiting.completeExceptionally(new UnavailableException(
