@@ -13,6 +13,7 @@ module io.keplerfs.impl {
     requires io.netty.transport;
     requires java.sql;
     requires jdk.management;
+    requires jdk.unsupported;
     requires okhttp3;
     requires okio;
     requires org.slf4j;

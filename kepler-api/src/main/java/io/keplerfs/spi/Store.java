@@ -37,9 +37,6 @@ public interface Store extends AutoCloseable {
     /** Number of parts for {@link #reconcile}, by the first byte of a chunk's hash. */
     int SLICES = 256;
 
-    /** Time after which a copy with read errors is tried again, before it counts as lost. */
-    Duration READ_AGAIN_AFTER = Duration.ofMinutes(10);
-
     /** Time after a check of its hash in which a copy counts as good if its length is right. */
     Duration TRUSTED_FOR = Duration.ofDays(1);
 
@@ -57,17 +54,23 @@ public interface Store extends AutoCloseable {
 
     /**
      * Stores the bytes between position and limit: checks them against the hash, writes and fsyncs a temporary file, renames
-     * it, fsyncs its directory, and records the row as LIVE. A chunk that is LIVE already stays as it is. The store does not
+     * it, fsyncs its directory, and records the row as LIVE. A chunk that is LIVE already stays as it is, unless it gave a read error.
+     * The store does not
      * use the buffer after the future is done. Fails with IllegalArgumentException if the hash does not match, and with {@link
      * DiskFullException} if the bytes would use {@link Usage#reserveBytes}. Nothing is stored then.
      */
     CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes);
 
+    /** As {@link #writeChunk}, for a caller that has computed the id from this very buffer. The store need not hash it again. */
+    default CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
+        return writeChunk(id, bytes);
+    }
+
     /**
      * Reads part of a chunk and checks it: the CRC-32C of each 64 KiB piece touched, and with {@code verifyHash} the SHA-256 of
-     * the whole chunk. A copy that fails goes to the quarantine. So does a copy that gives read errors twice, {@link
-     * #READ_AGAIN_AFTER} apart, while other chunks can be read. Fails with {@link MissingChunkException} if there is no good
-     * copy here, and with another IOException if that is not certain.
+     * the whole chunk. A copy that fails goes to the quarantine. Fails with {@link MissingChunkException} if there is no good
+     * copy here, with {@link UnreadableChunkException} after a read error, and with another IOException if the store is busy or
+     * has failed. The store does not use the buffer after the future is done.
      *
      * @param into receives the bytes from its position on. {@code offset} plus its remaining bytes must lie within the chunk
      * @return {@code into} with the limit at the end of the bytes and the position where they begin
@@ -77,7 +80,8 @@ public interface Store extends AutoCloseable {
     /**
      * Whether there is a good copy here, for an upload that would rely on it instead of sending its bytes. Checks at least the
      * length of the copy, and its hash unless that was checked in the last {@link #TRUSTED_FOR}. A copy that fails goes to the
-     * quarantine. Fails with an IOException if the answer is not certain.
+     * quarantine. A copy that gives its second read error is not whole, but stays until {@link #writeChunk} replaces it. Fails
+     * with an IOException if the answer is not certain.
      */
     default CompletableFuture<Boolean> isWhole(ChunkId chunk) {
         return readChunk(chunk, 0, ByteBuffer.allocate(0), true).handle((bytes, failure) -> {
@@ -305,7 +309,7 @@ public interface Store extends AutoCloseable {
         /** Time since when the chunk has had no live reference. Empty if it has one, is in the trash or is not here. */
         OptionalLong unreferencedSince(ChunkId id);
 
-        /** Time at which the hash of a live chunk was last found to be right. 0 if the store does not record that. */
+        /** Time at which the hash of a live chunk was last found to be right. 0 after a read error, and if the store does not record it. */
         default long verifiedMillis(ChunkId id) {
             return 0;
         }

@@ -21,7 +21,7 @@ import java.util.concurrent.ThreadFactory;
  *
  * <p><b>Buffers.</b> The caller must not change a request's buffers until its future is done. After that the transport never
  * reads them again, even if the call timed out. A request body belongs to the handler until it answers, and is then reused. A
- * response belongs to the caller.
+ * response belongs to the caller, who should {@linkplain Message#release release} it if it has a large body.
  */
 public interface Transport extends AutoCloseable {
     /** Largest head: one page of a listing or of a transfer of manifests. */
@@ -98,7 +98,7 @@ public interface Transport extends AutoCloseable {
 
     /** Answers one request. The first call counts, later ones do nothing. Thread-safe. */
     interface Responder {
-        /** Sends the answer. The buffers belong to the transport from now on. */
+        /** Sends the answer. The buffers belong to the transport from now on. It should {@linkplain Message#release release} them once they are sent. */
         void respond(Message response);
 
         /** Tells the caller that this node could not answer. */

@@ -1,10 +1,15 @@
 package io.keplerfs.disk;
 
+import static io.keplerfs.disk.PieceChecksums.PIECE_BYTES;
+
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.disk.ChunkTable.StoredChunk;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.wire.BufferPool;
+import io.keplerfs.wire.LentBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -15,11 +20,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -35,18 +40,24 @@ final class ChunkFiles {
     /** Suffix of the file that says why a chunk is in quarantine. */
     private static final String REASON = ".reason";
 
+    /** Most bytes in memory of a read that checks more than its caller wants. */
+    private static final int WINDOW_BYTES = 1 << 20;
+
+    /** With chunks of the default size, these reads are 16 GiB: a large page cache. */
+    private static final int RECENT_READS = 4096;
+
     private final DataDirectory directory;
     private final Disk disk;
+    private final ChunkFolders folders;
+    private final AtomicLongArray recentReads = new AtomicLongArray(RECENT_READS);
 
-    /**
-     * Directories whose names are durable. That a directory exists proves nothing, because a process may have died between
-     * creating it and the fsync.
-     */
-    private final Set<String> durableDirectories = ConcurrentHashMap.newKeySet();
-
-    ChunkFiles(DataDirectory directory, Disk disk) {
+    ChunkFiles(DataDirectory directory, Disk disk) throws IOException {
         this.directory = directory;
         this.disk = disk;
+        this.folders = new ChunkFolders(directory.chunks(), disk);
+        if (!directory.hasNoChunkFiles()) {
+            folders.convert();
+        }
     }
 
     /**
@@ -58,13 +69,10 @@ final class ChunkFiles {
         boolean moved = false;
         try {
             try (Disk.Output out = disk.create(temporary)) {
-                out.write(bytes);
+                out.writeUncached(bytes);
                 out.force();
             }
-            Path topFolder = topFolder(id);
-            Path folder = folder(id);
-            createDurably(topFolder, directory.chunks());
-            createDurably(folder, topFolder);
+            Path folder = folders.durableFolderOf(id);
             disk.rename(temporary, fileOf(id));
             moved = true;
             disk.forceDirectory(folder);
@@ -75,33 +83,8 @@ final class ChunkFiles {
         }
     }
 
-    private void createDurably(Path child, Path parent) throws IOException {
-        // An operator may have deleted a directory of the running node.
-        if (!durableDirectories.contains(child.toString()) || !Files.isDirectory(child)) {
-            disk.createDirectory(child);
-            disk.forceDirectory(parent);
-            durableDirectories.add(child.toString());
-        }
-    }
-
-    private Path topFolder(ChunkId id) {
-        return directory.chunks().resolve(id.toString().substring(0, 2));
-    }
-
-    private Path folder(ChunkId id) {
-        return topFolder(id).resolve(id.toString().substring(2, 4));
-    }
-
     private Path fileOf(ChunkId id) {
-        return fileOf(directory.chunks(), id);
-    }
-
-    /** The path of a chunk below a directory of chunks. */
-    static Path fileOf(Path chunks, ChunkId id) {
-        String name = id.toString();
-        return chunks.resolve(name.substring(0, 2))
-                .resolve(name.substring(2, 4))
-                .resolve(name);
+        return ChunkFolders.fileOf(directory.chunks(), id);
     }
 
     /** Whether there is a file of that length. Its bytes are not checked. */
@@ -118,7 +101,7 @@ final class ChunkFiles {
      * checks every piece of the chunk and its hash.
      *
      * @throws DamagedCopyException if the copy is lost
-     * @throws UnreadableCopyException if the disk reports an error. The bytes may still be good
+     * @throws UnreadableChunkException if the disk reports an error. The bytes may still be good
      */
     void read(StoredChunk chunk, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
         int size = chunk.row().sizeBytes();
@@ -127,72 +110,97 @@ final class ChunkFiles {
             if (channel.size() != size) {
                 throw new DamagedCopyException("file has " + channel.size() + " bytes instead of " + size);
             }
-            Hasher hasher = Hashing.sha256().newHasher();
-            PieceReader pieces = new PieceReader(channel, chunk, offset, into);
-            int end = offset + into.remaining();
-            int first = verifyHash ? 0 : offset / PieceChecksums.PIECE_BYTES;
-            int last = verifyHash || into.hasRemaining() ? PieceChecksums.pieces(verifyHash ? size : end) : first;
-            for (int piece = first; piece < last; piece++) {
-                ByteBuffer bytes = pieces.read(piece);
-                if (verifyHash) {
-                    hasher.putBytes(bytes);
+            if (verifyHash) {
+                Hasher hasher = Hashing.sha256().newHasher();
+                new PieceReader(channel, chunk, 0, size, hasher::putBytes).read(offset, into);
+                if (!ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
+                    throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
                 }
-            }
-            if (verifyHash && !ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
-                throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
+            } else if (into.hasRemaining()) {
+                int end = Math.min(size, PieceChecksums.pieces(offset + into.remaining()) * PIECE_BYTES);
+                new PieceReader(channel, chunk, offset - offset % PIECE_BYTES, end, bytes -> {}).read(offset, into);
             }
         } catch (NoSuchFileException missing) {
             throw DamagedCopyException.missing();
         } catch (DamagedCopyException lost) {
             throw lost;
         } catch (IOException error) {
-            throw new UnreadableCopyException(id, error);
+            throw new UnreadableChunkException(id, error);
         }
     }
 
-    /** Reads pieces. A piece that the caller wants completely goes straight into the caller's buffer. */
-    private static final class PieceReader {
+    /** Notes a read, and returns whether the same one came a short while ago. Only such bytes are worth a place in the page cache. */
+    private boolean isRepeated(ChunkId id, int start) {
+        long read = id.prefix() + start / PIECE_BYTES;
+        return recentReads.getAndSet(Math.floorMod(read, RECENT_READS), read) == read;
+    }
+
+    /** Reads and checks the whole pieces from {@code start} up to {@code end}. */
+    private final class PieceReader {
         private final FileChannel channel;
         private final StoredChunk chunk;
-        private final int offset;
-        private final ByteBuffer into;
-        private final ByteBuffer edge = ByteBuffer.allocate(PieceChecksums.PIECE_BYTES);
+        private final int start;
+        private final int end;
+        private final Consumer<ByteBuffer> checked;
 
-        PieceReader(FileChannel channel, StoredChunk chunk, int offset, ByteBuffer into) {
+        PieceReader(FileChannel channel, StoredChunk chunk, int start, int end, Consumer<ByteBuffer> checked) {
             this.channel = channel;
             this.chunk = chunk;
-            this.offset = offset;
-            this.into = into;
+            this.start = start;
+            this.end = end;
+            this.checked = checked;
         }
 
-        ByteBuffer read(int piece) throws IOException {
-            int start = piece * PieceChecksums.PIECE_BYTES;
-            int end = Math.min(start + PieceChecksums.PIECE_BYTES, chunk.row().sizeBytes());
-            int wantedStart = Math.max(start, offset);
-            int wantedEnd = Math.min(end, offset + into.remaining());
-            boolean whole = wantedStart == start && wantedEnd == end;
-            ByteBuffer bytes = whole
-                    ? into.slice(into.position() + start - offset, end - start)
-                    : edge.duplicate().limit(end - start);
-            fill(bytes, start);
-            if (!chunk.checksums().match(piece, bytes)) {
-                throw new DamagedCopyException("CRC-32C of bytes " + start + " to " + end + " does not match");
+        /** Gives the caller its bytes. If it wants all of them, the disk writes straight into its buffer. */
+        void read(int offset, ByteBuffer into) throws IOException {
+            // A caller that wants no bytes checks the disk, so the page cache must not answer.
+            boolean cached = end - start < DirectIo.MIN_BYTES
+                    || (into.hasRemaining() && isRepeated(chunk.row().id(), start));
+            if (into.remaining() == end - start) {
+                fill(into.slice(), start, cached);
+                return;
             }
-            if (!whole && wantedStart < wantedEnd) {
-                into.duplicate()
-                        .position(into.position() + wantedStart - offset)
-                        .put(bytes.slice(wantedStart - start, wantedEnd - wantedStart));
-            }
-            return bytes;
-        }
-
-        private void fill(ByteBuffer bytes, int from) throws IOException {
-            while (bytes.hasRemaining()) {
-                if (channel.read(bytes, from + (long) bytes.position()) < 0) {
-                    throw new DamagedCopyException("file became shorter while it was read");
+            for (int at = start; at < end; at += WINDOW_BYTES) {
+                try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, end - at))) {
+                    fill(window.bytes(), at, cached);
+                    int from = Math.max(at, offset);
+                    int to = Math.min(at + WINDOW_BYTES, offset + into.remaining());
+                    if (from < to) {
+                        into.put(into.position() + from - offset, window.bytes(), from - at, to - from);
+                    }
                 }
             }
-            bytes.flip();
+        }
+
+        private void fill(ByteBuffer bytes, int from, boolean cached) throws IOException {
+            int filled = cached ? 0 : DirectIo.read(fileOf(chunk.row().id()), from, bytes);
+            for (int at = 0; at < bytes.limit(); at += PIECE_BYTES) {
+                ByteBuffer piece = bytes.slice(at, Math.min(PIECE_BYTES, bytes.limit() - at));
+                while (filled < at + piece.limit()) {
+                    int read = channel.read(
+                            bytes.slice(filled, Math.min(FileDisk.SLICE_BYTES, bytes.limit() - filled)),
+                            (long) from + filled);
+                    if (read < 0) {
+                        throw new DamagedCopyException("file became shorter while it was read");
+                    }
+                    filled += read;
+                }
+                if (!chunk.checksums().match((from + at) / PIECE_BYTES, piece)) {
+                    throw new DamagedCopyException("CRC-32C of bytes " + (from + at) + " to "
+                            + (from + at + piece.limit()) + " does not match");
+                }
+                checked.accept(piece);
+            }
+        }
+    }
+
+    /** Whether the disk delivers the file, with the right bytes or with wrong ones. */
+    boolean isReadable(StoredChunk chunk) {
+        try {
+            read(chunk, 0, ByteBuffer.allocate(0), true);
+            return true;
+        } catch (IOException failure) {
+            return failure instanceof DamagedCopyException;
         }
     }
 
@@ -218,8 +226,7 @@ final class ChunkFiles {
 
     /** Moves the file back from the trash. True when a file of that length is durably in place. */
     boolean untrash(ChunkId id, int sizeBytes) throws IOException {
-        createDurably(topFolder(id), directory.chunks());
-        createDurably(folder(id), topFolder(id));
+        Path folder = folders.durableFolderOf(id);
         try {
             disk.rename(directory.trash().resolve(id.toString()), fileOf(id));
         } catch (NoSuchFileException gone) {
@@ -228,17 +235,17 @@ final class ChunkFiles {
         if (!seemsComplete(id, sizeBytes)) {
             return false;
         }
-        disk.forceDirectory(folder(id));
+        disk.forceDirectory(folder);
         return true;
     }
 
     /** The chunks whose hash begins with this byte and that have a file in place. */
     Set<ChunkId> slice(int firstByte) throws IOException {
-        Path top = directory.chunks().resolve(HexFormat.of().toHexDigits((byte) firstByte));
-        if (!Files.isDirectory(top)) {
+        Path folder = folders.folder(firstByte);
+        if (!Files.isDirectory(folder)) {
             return Set.of();
         }
-        try (Stream<Path> files = Files.walk(top, 2)) {
+        try (Stream<Path> files = Files.list(folder)) {
             return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(name -> name.length() == 2 * ChunkId.BYTES)
                     .map(ChunkId::parse)
@@ -247,14 +254,14 @@ final class ChunkFiles {
     }
 
     /** The bytes of a file without a row. Empty if it is too large for a chunk. */
-    Optional<ByteBuffer> readWhole(ChunkId id) throws UnreadableCopyException {
+    Optional<ByteBuffer> readWhole(ChunkId id) throws UnreadableChunkException {
         try (FileChannel channel = disk.open(fileOf(id))) {
             if (channel.size() > Transport.MAX_BODY_BYTES) {
                 return Optional.empty();
             }
             return Optional.of(ByteBuffer.wrap(Channels.newInputStream(channel).readNBytes((int) channel.size())));
         } catch (IOException error) {
-            throw new UnreadableCopyException(id, error);
+            throw new UnreadableChunkException(id, error);
         }
     }
 

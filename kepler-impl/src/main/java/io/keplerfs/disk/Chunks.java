@@ -6,6 +6,7 @@ import io.keplerfs.spi.ChunkRow.State;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,13 +46,22 @@ final class Chunks {
     /** How long the damaged file of a chunk that is good again, or not needed, stays for inspection. */
     private static final Duration QUARANTINED = Duration.ofDays(30);
 
+    /** Stands for the time of the last check after a read error. */
+    private static final long UNVERIFIED = 0;
+
+    /** Chunks to try before the disk counts as lost. A disk that is bad by a third fails them all in one of 6,000 cases. */
+    private static final int MAX_SAMPLES = 8;
+
+    /** Read errors of fewer chunks are no reason to fail the store. */
+    private static final int MIN_SAMPLES = 4;
+
     private static final Logger log = LoggerFactory.getLogger(Chunks.class);
 
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
     private final ChunkFiles files;
     private final Trash trash;
-    private final ReadErrors readErrors;
+
     private final Disk disk;
     private final FailureLatch failure;
     private final LongSupplier wallMillis;
@@ -66,12 +76,12 @@ final class Chunks {
             MetadataDatabase metadata,
             Disk disk,
             FailureLatch failure,
-            LongSupplier wallMillis) {
+            LongSupplier wallMillis)
+            throws IOException {
         this.directory = directory;
         this.metadata = metadata;
         this.files = new ChunkFiles(directory, disk);
         this.trash = new Trash(directory, files, metadata, wallMillis);
-        this.readErrors = new ReadErrors(directory, metadata, files, failure);
         this.disk = disk;
         this.failure = failure;
         this.wallMillis = wallMillis;
@@ -139,19 +149,21 @@ final class Chunks {
         }
     }
 
-    void write(ChunkId id, ByteBuffer bytes) throws IOException {
+    /** Returns false if a good copy was here already. */
+    boolean write(ChunkId id, ByteBuffer bytes, boolean verifyHash) throws IOException {
         checkDirectory();
-        ChunkId actual = ChunkId.of(bytes);
+        ChunkId actual = verifyHash ? ChunkId.of(bytes) : id;
         if (!actual.equals(id)) {
             throw new IllegalArgumentException("chunk " + id + ": the " + bytes.remaining() + " bytes given hash to "
                     + actual + "; nothing was stored");
         }
-        locks.holding(id, () -> {
+        return locks.holding(id, () -> {
             boolean live = isLive(metadata.read(snapshot -> snapshot.chunk(id)).orElse(null));
-            if (!live || !files.seemsComplete(id, bytes.remaining())) {
+            boolean needed = !live || verifiedMillis(id) == UNVERIFIED || !files.seemsComplete(id, bytes.remaining());
+            if (needed) {
                 store(id, bytes, live);
             }
-            return live;
+            return needed;
         });
     }
 
@@ -177,7 +189,7 @@ final class Chunks {
             throw explain(failed, size);
         } finally {
             // After a failed commit the row may exist after a restart, so the file stays.
-            if (placed && !recorded && failure.reason().isEmpty()) {
+            if (placed && !recorded && !wasLive && failure.reason().isEmpty()) {
                 files.discard(id);
             }
         }
@@ -206,34 +218,53 @@ final class Chunks {
         try {
             readCopy(id, offset, into, verifyHash);
         } catch (DamagedCopyException suspected) {
-            locks.holding(id, () -> readOrQuarantine(id, offset, into, verifyHash, false));
-        } catch (UnreadableCopyException error) {
-            if (!readErrors.isLost(error, id, wallMillis.getAsLong())) {
-                throw error;
-            }
-            locks.holding(id, () -> readOrQuarantine(id, offset, into, verifyHash, true));
+            locks.holding(id, () -> readOrQuarantine(id, offset, into, verifyHash));
         }
         if (verifyHash) {
-            readErrors.forget(id);
-            // The time is for operators only, so the caller does not wait for it. The writer logs a failure.
-            metadata.write(transaction -> {
-                transaction.writable().chunks().setVerified(id, wallMillis.getAsLong());
-                return true;
-            });
+            // The caller does not wait, because an older time only causes another check. The writer logs a failure.
+            metadata.write(transaction -> setVerified(transaction, id, wallMillis.getAsLong()));
         }
         return into;
     }
 
+    private static boolean setVerified(SqlTransaction transaction, ChunkId id, long millis) {
+        transaction.writable().chunks().setVerified(id, millis);
+        return true;
+    }
+
+    private long verifiedMillis(ChunkId id) throws IOException {
+        return metadata.read(snapshot -> snapshot.verifiedMillis(id));
+    }
+
     boolean isWhole(ChunkId id) throws IOException {
-        long verified = metadata.read(snapshot -> snapshot.tables().chunks().verifiedMillis(id));
+        long verified = verifiedMillis(id);
         long age = wallMillis.getAsLong() - verified;
         // A time in the future comes from a clock that was wrong.
-        boolean trusted = age >= 0 && age < Store.TRUSTED_FOR.toMillis();
+        boolean trusted = verified != UNVERIFIED && age >= 0 && age < Store.TRUSTED_FOR.toMillis();
         try {
             read(id, 0, ByteBuffer.allocate(0), !trusted);
             return true;
         } catch (MissingChunkException lost) {
             return false;
+        } catch (UnreadableChunkException error) {
+            if (verified != UNVERIFIED) {
+                throw error;
+            }
+            failIfDiskIsUnreadable(error);
+            return false;
+        }
+    }
+
+    /** Tries the first chunks. Ids are hashes, so these lie anywhere on the disk. */
+    private void failIfDiskIsUnreadable(UnreadableChunkException error) throws IOException {
+        List<StoredChunk> samples =
+                metadata.read(snapshot -> snapshot.tables().chunks().liveAfter(new byte[0], MAX_SAMPLES));
+        if (samples.size() >= MIN_SAMPLES && samples.stream().noneMatch(files::isReadable)) {
+            NodeFile.read(
+                    directory.root()); // throws if this process can open no file, which says nothing about the disk
+            failure.trip(
+                    "the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
+            failure.check();
         }
     }
 
@@ -249,16 +280,22 @@ final class Chunks {
             throw new IllegalArgumentException(
                     "chunk " + id + " has " + size + " bytes, asked for " + into.remaining() + " from " + offset);
         }
-        files.read(chunk, offset, into, verifyHash);
+        try {
+            files.read(chunk, offset, into, verifyHash);
+        } catch (UnreadableChunkException error) {
+            if (verifiedMillis(id) != UNVERIFIED) {
+                log.warn("{}; check this node's disk", error.getMessage());
+                metadata.writeNow(transaction -> setVerified(transaction, id, UNVERIFIED));
+            }
+            throw error;
+        }
     }
 
     /**
      * Reads again under the lock, where the result is final: the chunk may have been collected or written again since the first
      * try.
-     *
-     * @param diskWorks whether other chunks were read just now, so that a read error concerns this file alone
      */
-    private ByteBuffer readOrQuarantine(ChunkId id, int offset, ByteBuffer into, boolean verifyHash, boolean diskWorks)
+    private ByteBuffer readOrQuarantine(ChunkId id, int offset, ByteBuffer into, boolean verifyHash)
             throws IOException {
         try {
             readCopy(id, offset, into, verifyHash);
@@ -268,22 +305,12 @@ final class Chunks {
             if (damaged.isMissing()) {
                 refuseIfEmptied();
             }
-            throw quarantineAsLost(id, String.valueOf(damaged.getMessage()), damaged);
-        } catch (UnreadableCopyException still) {
-            if (!diskWorks) {
-                throw still;
-            }
-            checkDirectory();
-            throw quarantineAsLost(id, "unreadable: " + still.getMessage(), still);
+            quarantine(id, String.valueOf(damaged.getMessage()));
+            MissingChunkException missing =
+                    new MissingChunkException(id, "its copy here was quarantined: " + damaged.getMessage());
+            missing.initCause(damaged);
+            throw missing;
         }
-    }
-
-    private MissingChunkException quarantineAsLost(ChunkId id, String how, IOException cause) throws IOException {
-        quarantine(id, how);
-        readErrors.forget(id);
-        MissingChunkException missing = new MissingChunkException(id, "its copy here was quarantined: " + how);
-        missing.initCause(cause);
-        return missing;
     }
 
     /** Fails the store if no chunk file is left: then the disk is not mounted. A single missing file is a lost copy. */
@@ -441,7 +468,7 @@ final class Chunks {
         Optional<ByteBuffer> bytes;
         try {
             bytes = inPlace ? files.readWhole(id) : Optional.empty();
-        } catch (UnreadableCopyException error) {
+        } catch (UnreadableChunkException error) {
             log.warn("{}; its file has no row and stays in place", error.getMessage());
             return false;
         }

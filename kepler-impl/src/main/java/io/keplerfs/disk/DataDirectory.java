@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * admin.key            see {@link io.keplerfs.access.AdminKey}; only while a node without a cluster secret runs
  * meta.db (-wal -shm)  see {@link Schema}
  * manifests/           see {@link ManifestJournal}
- * chunks/ab/cd/sha     the bytes of one chunk, nothing else; sha is 64 hexadecimal digits and begins with abcd
+ * chunks/ab/sha        the bytes of one chunk, nothing else; sha is 64 hexadecimal digits and begins with ab
+ * chunks/one-level/    see {@link ChunkFolders}
  * tmp/                 half-written chunks, emptied at start; the unpacked SQLite library
  * trash/sha            collected chunks; modification time = when they were collected
  * quarantine/sha       chunks that failed a check, and sha.reason: why, one line of text; modification time = when

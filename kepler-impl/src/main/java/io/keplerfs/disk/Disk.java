@@ -42,6 +42,11 @@ interface Disk {
         /** Writes the bytes between position and limit. The buffer's position does not move. */
         void write(ByteBuffer bytes) throws IOException;
 
+        /** As {@link #write}, for the whole content of a new file. Avoids the page cache if it can. */
+        default void writeUncached(ByteBuffer bytes) throws IOException {
+            write(bytes);
+        }
+
         /** Makes the bytes durable. The name needs {@link #forceDirectory}. */
         void force() throws IOException;
     }

@@ -134,12 +134,16 @@ public final class DiskStore implements Store {
 
     @Override
     public CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes) {
-        ByteBuffer view = bytes.duplicate();
-        return on(workers, () -> {
-                    chunks.write(id, view);
-                    return true;
-                })
-                .thenAccept(done -> {});
+        return writeChunk(id, bytes.duplicate(), true);
+    }
+
+    private CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes, boolean verifyHash) {
+        return on(workers, () -> chunks.write(id, bytes, verifyHash)).thenAccept(written -> {});
+    }
+
+    @Override
+    public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
+        return writeChunk(id, bytes.duplicate(), false);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.keplerfs.disk;
 
+import io.keplerfs.cli.console.Output;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +18,7 @@ import java.sql.SQLException;
  */
 record FileDisk(boolean fsync) implements Disk {
     /** Writes in slices, because the JDK keeps a direct buffer per thread as large as its largest write from the heap. */
-    private static final int SLICE_BYTES = 512 * 1024;
+    static final int SLICE_BYTES = 512 * 1024;
 
     /** False on Windows, which cannot open a directory. NTFS journals names by itself. */
     private static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
@@ -25,7 +26,7 @@ record FileDisk(boolean fsync) implements Disk {
     @Override
     public Output create(Path file) throws IOException {
         FileChannel channel = PrivateFiles.open(file, StandardOpenOption.TRUNCATE_EXISTING);
-        return new ChannelOutput(channel, fsync);
+        return new ChannelOutput(file, channel, fsync);
     }
 
     @Override
@@ -69,7 +70,14 @@ record FileDisk(boolean fsync) implements Disk {
         return path.toFile().getTotalSpace();
     }
 
-    private record ChannelOutput(FileChannel channel, boolean fsync) implements Output {
+    private record ChannelOutput(Path file, FileChannel channel, boolean fsync) implements Output {
+        @Override
+        public void writeUncached(ByteBuffer bytes) throws IOException {
+            int written = DirectIo.write(file, bytes);
+            channel.position(written);
+            write(bytes.slice().position(written));
+        }
+
         @Override
         public void write(ByteBuffer bytes) throws IOException {
             int end = bytes.limit();

@@ -271,7 +271,7 @@ public final class OfflineDirectory implements Closeable {
         for (String place : CHUNK_PLACES) {
             Path file = place.endsWith("trash")
                     ? source.resolve(place).resolve(id.toString())
-                    : ChunkFiles.fileOf(source.resolve(place), id);
+                    : ChunkFolders.find(source.resolve(place), id);
             try {
                 if (Files.isRegularFile(file) && Files.size(file) <= mostBytes) {
                     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));

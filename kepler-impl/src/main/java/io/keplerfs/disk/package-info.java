@@ -2,8 +2,8 @@
  * Keeps a node's chunks as files and its metadata in SQLite. It acknowledges a write only when a power cut can no longer undo it.
  *
  * <pre>
- * DiskStore → Chunks → ChunkLocks, ReadErrors, Trash
- *                    → ChunkFiles → Disk (every step of a durable write)
+ * DiskStore → Chunks → ChunkLocks, Trash
+ *                    → ChunkFiles → ChunkFolders, DirectIo, Disk (every step of a durable write)
  *                    → DamagedRows (removes rows that cannot be read)
  *                    → MetadataDatabase
  *           → MetadataDatabase → GroupCommit (the only writer) → SqlTransaction → Tables → SqlConnection
@@ -17,7 +17,6 @@
  * <p>A chunk is acknowledged after these steps. A crash in between leaves a file that no row names:
  * <ol>
  * <li>{@code ChunkFiles.store} writes the bytes to {@code tmp/} and fsyncs the file
- * <li>it creates the chunk's directories and fsyncs their parents
  * <li>it renames the file into {@code chunks/} and fsyncs that directory
  * <li>{@code GroupCommit} commits the row in the state LIVE, as below
  * </ol>

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.wire.BufferPool;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.concurrent.Semaphore;
 
 /**
  * Lends chunk buffers to the uploads of a node. Their number is limited, so uploads of any size and any number cannot exhaust
- * the heap. Thread-safe.
+ * the memory. Thread-safe.
  */
 public final class ChunkBufferPool {
     private final int sizeBytes;
@@ -42,7 +43,7 @@ public final class ChunkBufferPool {
     CompletableFuture<ByteBuffer> acquire(Loop loop, Duration timeout) {
         return permits.acquire(loop, timeout).thenApply(permit -> {
             ByteBuffer buffer = idle.poll();
-            return buffer == null ? ByteBuffer.allocate(sizeBytes) : buffer.clear();
+            return buffer == null ? BufferPool.SHARED.take(sizeBytes).bytes() : buffer.clear();
         });
     }
 
@@ -62,13 +63,16 @@ public final class ChunkBufferPool {
     }
 
     /**
-     * Lends a new buffer in place of this one, which is still read and then left to the garbage collector. If as many as the
+     * Lends a new buffer in place of this one, which is still read and then kept for the next replacement. If as many as the
      * pool has are replaced already, this one comes back when it is not read any more.
      */
     void replace(ByteBuffer buffer, CompletableFuture<Void> unread) {
         if (!unread.isDone() && replacements.tryAcquire()) {
             permits.release();
-            unread.thenRun(replacements::release);
+            unread.thenRun(() -> {
+                idle.add(buffer);
+                replacements.release();
+            });
         } else {
             unread.thenRun(() -> release(buffer));
         }

@@ -11,6 +11,7 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
+import io.keplerfs.wire.LentBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -57,6 +58,7 @@ final class ChunkOffsets {
     CompletableFuture<List<ChunkRef>> chunksOf(ChunkPage page) {
         return page.index()
                 .map(index -> node.readChunk(index, pin, 0, index.sizeBytes(), true, options.timeout())
+                        .thenApply(LentBuffer::copyAndRelease)
                         .thenApply(page.decoder()))
                 .orElseGet(() -> completedFuture(page.chunksInManifest()));
     }
@@ -72,13 +74,29 @@ final class ChunkOffsets {
             if (page.isEmpty()) {
                 return failedFuture(corrupt(offset));
             }
-            known = new OpenPage(page.get(), chunksOf(page.get()).thenCompose(chunks -> finder(page.get(), chunks)));
+            known = new OpenPage(
+                    page.get(),
+                    chunksOf(page.get())
+                            .thenCompose(chunks -> page.get().chunkSize() > 0
+                                    ? byDivision(page.get(), chunks)
+                                    : bySearch(page.get(), chunks)));
             open = known;
         }
         return known.finder().thenApply(finder -> finder.apply(offset));
     }
 
-    private CompletableFuture<LongFunction<Placed>> finder(ChunkPage page, List<ChunkRef> chunks) {
+    private CompletableFuture<LongFunction<Placed>> byDivision(ChunkPage page, List<ChunkRef> chunks) {
+        long size = page.chunkSize();
+        if (chunks.size() != (page.end() - page.offset() + size - 1) / size) {
+            return failedFuture(corrupt(page.offset() + chunks.size() * size));
+        }
+        return completedFuture(offset -> {
+            int at = (int) ((offset - page.offset()) / size);
+            return new Placed(chunks.get(at), page.offset() + at * size);
+        });
+    }
+
+    private CompletableFuture<LongFunction<Placed>> bySearch(ChunkPage page, List<ChunkRef> chunks) {
         long[] starts = new long[chunks.size()];
         long end = page.offset();
         for (int at = 0; at < starts.length; at++) {

@@ -16,6 +16,7 @@ import java.util.function.Function;
  * @param offset first byte of the file that the page covers
  * @param end first byte after it
  * @param firstChunk number of chunks in the pages before it
+ * @param chunkSize size of every chunk but the last. 0 in a joined file, where the sizes differ
  * @param index the chunk that holds the page. Empty if the manifest does
  * @param decoder makes the list from the bytes of the index chunk
  */
@@ -23,23 +24,24 @@ record ChunkPage(
         long offset,
         long end,
         long firstChunk,
+        int chunkSize,
         Optional<ChunkRef> index,
         Function<ByteBuffer, List<ChunkRef>> decoder) {
     /** The pages in their order. An inline file has none. */
     static List<ChunkPage> of(Manifest manifest) {
         long size = manifest.sizeBytes();
         if (manifest.content() instanceof Manifest.Chunks direct) {
-            return inManifest(size, even(ByteBuffer.wrap(direct.ids()), direct.chunkSize(), size));
+            return inManifest(size, direct.chunkSize(), even(ByteBuffer.wrap(direct.ids()), direct.chunkSize(), size));
         } else if (manifest.content() instanceof Manifest.Joined joined) {
-            return inManifest(size, Segment.chunksOf(joined.segments()));
+            return inManifest(size, 0, Segment.chunksOf(joined.segments()));
         } else if (manifest.content() instanceof Manifest.Tree tree) {
             return of(tree, size);
         }
         return manifest.content() instanceof Manifest.JoinedTree tree ? of(tree) : List.of();
     }
 
-    private static List<ChunkPage> inManifest(long size, List<ChunkRef> chunks) {
-        return List.of(new ChunkPage(0, size, 0, Optional.empty(), nothing -> chunks));
+    private static List<ChunkPage> inManifest(long size, int chunkSize, List<ChunkRef> chunks) {
+        return List.of(new ChunkPage(0, size, 0, chunkSize, Optional.empty(), nothing -> chunks));
     }
 
     private static List<ChunkPage> of(Manifest.Tree tree, long size) {
@@ -51,7 +53,12 @@ record ChunkPage(
             long offset = first * tree.chunkSize();
             long end = Math.min(size, (first + tree.idsPerIndex()) * tree.chunkSize());
             pages.add(new ChunkPage(
-                    offset, end, first, Optional.of(index), ids -> even(ids, tree.chunkSize(), end - offset)));
+                    offset,
+                    end,
+                    first,
+                    tree.chunkSize(),
+                    Optional.of(index),
+                    ids -> even(ids, tree.chunkSize(), end - offset)));
         }
         return pages;
     }
@@ -65,6 +72,7 @@ record ChunkPage(
                     offset,
                     offset + index.dataBytes(),
                     first,
+                    0,
                     Optional.of(index.chunk()),
                     bytes -> Segment.chunksOf(Segment.readAll(new WireReader(bytes)))));
             offset += index.dataBytes();

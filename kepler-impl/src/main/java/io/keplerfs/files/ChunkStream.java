@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>If the caller does not use up a chunk, the loop takes it back after a while, and the stream fetches the rest again later.
  * So a stream that is open and not read holds nothing that others need.
  */
-final class ChunkStream extends InputStream {
+final class ChunkStream extends InputStream implements ReadableByteChannel {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final NodeContext node;
@@ -60,20 +61,32 @@ final class ChunkStream extends InputStream {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
         Objects.checkFromIndexSize(offset, length, target.length);
-        return node.calls().carryOn(node.calls().reading(), () -> readPiece(target, offset, length));
+        return read(ByteBuffer.wrap(target, offset, length));
     }
 
-    private int readPiece(byte[] target, int offset, int length) throws IOException {
+    /** Lets the gateway copy from a chunk to the buffer of a socket, without an array in between. */
+    @Override
+    public int read(ByteBuffer target) throws IOException {
+        return node.calls().carryOn(node.calls().reading(), () -> readPiece(target));
+    }
+
+    @Override
+    public synchronized boolean isOpen() {
+        return !closed;
+    }
+
+    private int readPiece(ByteBuffer target) throws IOException {
         while (true) {
             CompletableFuture<ByteBuffer> next;
             synchronized (this) {
                 checkUsable();
-                if (length == 0) {
+                if (!target.hasRemaining()) {
                     return 0;
                 }
                 if (current.hasRemaining()) {
-                    int bytes = Math.min(length, current.remaining());
-                    current.get(target, offset, bytes);
+                    int bytes = Math.min(target.remaining(), current.remaining());
+                    target.put(current.slice(current.position(), bytes));
+                    current.position(current.position() + bytes);
                     nextOffset += bytes;
                     return bytes;
                 }

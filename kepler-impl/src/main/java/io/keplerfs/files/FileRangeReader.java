@@ -4,6 +4,7 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.wire.LentBuffer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -32,8 +33,8 @@ final class FileRangeReader {
     private final Pin pin;
     private final GetOptions options;
     private final Supplier<? extends CompletableFuture<?>> recheck;
-    private final Deque<CompletableFuture<ByteBuffer>> inFlight = new ArrayDeque<>();
-    private @Nullable CompletableFuture<ByteBuffer> held;
+    private final Deque<CompletableFuture<LentBuffer>> inFlight = new ArrayDeque<>();
+    private @Nullable CompletableFuture<LentBuffer> held;
     private long fetchOffset;
     private final long end;
     /** Whether the caller has needed more than {@link #LONGEST_HOLD} for its last chunk. */
@@ -70,7 +71,8 @@ final class FileRangeReader {
 
     /**
      * The next piece. It is empty if the reader had to fetch an index chunk first. The caller must have finished with the one
-     * before. After a failure the reader can only be closed.
+     * before, because other readers get its memory. The same holds for every method that drops pieces. After a failure
+     * the reader can only be closed.
      */
     CompletableFuture<ByteBuffer> next() {
         release();
@@ -87,9 +89,9 @@ final class FileRangeReader {
                 break;
             }
         }
-        CompletableFuture<ByteBuffer> first = inFlight.remove();
+        CompletableFuture<LentBuffer> first = inFlight.remove();
         held = first;
-        return first;
+        return first.thenApply(LentBuffer::bytes);
     }
 
     /** A slow caller gets whole chunks again when it has read one in small pieces fast enough. */
@@ -103,8 +105,8 @@ final class FileRangeReader {
     }
 
     /** The caller has finished with the last piece. */
-    void release() {
-        CompletableFuture<ByteBuffer> used = held;
+    private void release() {
+        CompletableFuture<LentBuffer> used = held;
         if (used != null) {
             held = null;
             releaseAfter(used);
@@ -130,20 +132,27 @@ final class FileRangeReader {
         inFlight.clear();
     }
 
-    /** A piece on its way frees its permit when it arrives. */
-    private void releaseAfter(CompletableFuture<ByteBuffer> piece) {
-        piece.whenComplete((bytes, failure) -> node.limits().readPermits().release());
+    /** A piece on its way frees its memory and its permit when it arrives. */
+    private void releaseAfter(CompletableFuture<LentBuffer> piece) {
+        piece.whenComplete((bytes, failure) -> {
+            if (bytes != null) {
+                bytes.release();
+            }
+            node.limits().readPermits().release();
+        });
     }
 
     /** The permit for a small piece limits the requests to other nodes. It is free again before the caller gets the bytes. */
     private CompletableFuture<ByteBuffer> fetchSmall(ChunkOffsets.Placed chunk) {
         AsyncSemaphore permits = node.limits().smallReads();
         CompletableFuture<@Nullable Void> permit = permits.acquire(node.loop(), options.timeout());
-        return fetch(chunk, permit, SMALL_BYTES).whenComplete((bytes, failure) -> permit.thenRun(permits::release));
+        return fetch(chunk, permit, SMALL_BYTES)
+                .thenApply(LentBuffer::bytes)
+                .whenComplete((bytes, failure) -> permit.thenRun(permits::release));
     }
 
     /** Fetches the bytes from {@code fetchOffset} on, up to the end of the chunk, the end of the range, or {@code most}. */
-    private CompletableFuture<ByteBuffer> fetch(
+    private CompletableFuture<LentBuffer> fetch(
             ChunkOffsets.Placed at, CompletableFuture<@Nullable Void> permit, int most) {
         int from = (int) (fetchOffset - at.offset());
         int length = (int) Math.min(most, Math.min(at.end(), end) - fetchOffset);

@@ -19,15 +19,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. Its methods may wait for the disk, so the loop calls none of them.
  */
-final class IncomingChunk {
+final class IncomingChunk implements UploadSource.Target {
     private static final Logger log = LoggerFactory.getLogger(IncomingChunk.class);
 
     private final NodeContext node;
     private final ChunkBufferPool pool;
 
     /** Null if the bytes are in the file. */
-    @GuardedBy("this")
-    private @Nullable ByteBuffer buffer;
+    private volatile @Nullable ByteBuffer buffer;
+
+    /** Keeps {@link #keepsBuffer} from taking the buffer during {@link #tryAdd}. Taken after this, and never held for the disk. */
+    private final Object copying = new Object();
 
     @GuardedBy("this")
     private @Nullable FileChannel file;
@@ -39,7 +41,8 @@ final class IncomingChunk {
         this.buffer = buffer;
     }
 
-    synchronized void add(byte[] bytes, int offset, int length) throws UnavailableException {
+    @Override
+    public synchronized void add(byte[] bytes, int offset, int length) throws UnavailableException {
         if (buffer != null) {
             buffer.put(bytes, offset, length);
         } else if (hasRoom(length)) {
@@ -48,6 +51,17 @@ final class IncomingChunk {
             throw UnavailableException.noSpace(
                     "the disk of this node is full, and it needs room for slow uploads. Send faster, delete files, add disk, or ask another node",
                     null);
+        }
+    }
+
+    @Override
+    public boolean tryAdd(ByteBuffer bytes) {
+        synchronized (copying) {
+            ByteBuffer held = buffer;
+            if (held != null) {
+                held.put(bytes);
+            }
+            return held != null;
         }
     }
 
@@ -93,7 +107,9 @@ final class IncomingChunk {
     synchronized boolean keepsBuffer(double leastBytes) throws UnavailableException {
         ByteBuffer held = buffer;
         if (held != null && held.position() < leastBytes && pool.isAwaited() && canUseFile(node)) {
-            buffer = null;
+            synchronized (copying) {
+                buffer = null;
+            }
             CompletableFuture<Void> written = new CompletableFuture<>();
             pool.replace(held, written);
             try {

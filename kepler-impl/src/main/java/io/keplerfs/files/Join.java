@@ -12,6 +12,7 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.LentBuffer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,6 +154,8 @@ final class Join {
                 .thenCompose(turn -> unlessGone(
                                 origin,
                                 node.readChunk(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
+                        .thenApplyAsync(
+                                LentBuffer::copyAndRelease, node.workers().hashing())
                         .thenCompose(this::store)
                         .whenComplete((stored, failure) -> buffers.release(turn)));
     }

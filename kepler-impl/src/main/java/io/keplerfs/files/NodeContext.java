@@ -17,8 +17,8 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.Views;
+import io.keplerfs.wire.LentBuffer;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,7 +138,7 @@ public record NodeContext(
      * @param pin the file that the chunk is read for
      * @param verify whether the hash of the whole chunk is checked too
      */
-    CompletableFuture<ByteBuffer> readChunk(
+    CompletableFuture<LentBuffer> readChunk(
             ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Duration timeout) {
         return ownership(timeout)
                 .thenCompose(ownership -> chunkHandoff.fetcher().fetch(chunk, pin, offset, length, verify, ownership));

@@ -142,7 +142,7 @@ final class UploadSource {
      * or with null if the stream was so slow that the bytes are in a file.
      */
     CompletableFuture<@Nullable ByteBuffer> fill(IncomingChunk chunk, int bytes) {
-        return new Read<@Nullable ByteBuffer>(bytes, chunk::add, read -> {
+        return new Read<@Nullable ByteBuffer>(bytes, chunk, read -> {
                     if (read > 0) {
                         progress.onProgress(readBytes, -1);
                     }
@@ -152,8 +152,13 @@ final class UploadSource {
     }
 
     /** Takes bytes of the stream. */
-    private interface Target {
+    interface Target {
         void add(byte[] bytes, int offset, int length) throws IOException;
+
+        /** Adds all these bytes if that needs no waiting, or none. */
+        default boolean tryAdd(ByteBuffer bytes) {
+            return false;
+        }
     }
 
     /** Reads so many bytes, or to the end of the stream. It gives its thread back whenever a {@link PushedStream} has no bytes. */
@@ -225,10 +230,24 @@ final class UploadSource {
                     target.add(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
                     total += bytes.remaining();
                 } else if (pushed != null) {
+                    pushed.offerTo(this::takeAtOnce);
                     return false;
                 }
             }
             return true;
+        }
+
+        /** Runs on the thread that receives the bytes. It leaves the last ones, and every failure, to {@link #run}. */
+        private boolean takeAtOnce(ByteBuffer bytes) {
+            boolean taken = bytes.remaining() < length - total
+                    && !commit.isDone()
+                    && !calls.hasEnded()
+                    && target.tryAdd(bytes.duplicate());
+            if (taken) {
+                total += bytes.remaining();
+                count(bytes);
+            }
+            return taken;
         }
     }
 
@@ -243,11 +262,17 @@ final class UploadSource {
     /** The next bytes of the stream, or null at its end. */
     private @Nullable ByteBuffer next(int most) throws IOException {
         ByteBuffer bytes = pushed != null ? pushed.poll(most) : read(Math.min(most, TRANSFER_BYTES));
-        readBytes += bytes == null ? 0 : bytes.remaining();
-        if (bytes != null && sha256 != null) {
-            sha256.putBytes(bytes.duplicate());
+        if (bytes != null) {
+            count(bytes);
         }
         return bytes;
+    }
+
+    private void count(ByteBuffer bytes) {
+        readBytes += bytes.remaining();
+        if (sha256 != null) {
+            sha256.putBytes(bytes.duplicate());
+        }
     }
 
     private @Nullable ByteBuffer read(int asked) throws IOException {

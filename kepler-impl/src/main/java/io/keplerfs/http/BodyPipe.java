@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,9 @@ final class BodyPipe extends PushedStream implements BodyReceiver {
     @GuardedBy("this")
     private @Nullable Runnable reader;
 
+    @GuardedBy("this")
+    private @Nullable Predicate<ByteBuffer> taker;
+
     /** @param roomAgain called under the lock when a full pipe has room again, so it only hands a task to another thread */
     BodyPipe(IntSupplier capacity, Runnable roomAgain, Executor workers) {
         this.capacity = capacity;
@@ -63,14 +67,24 @@ final class BodyPipe extends PushedStream implements BodyReceiver {
     public void accept(ByteBuf bytes) {
         synchronized (this) {
             int count = bytes.readableBytes();
-            if (failure == null && count > 0) {
+            received += count;
+            if (failure == null && count > 0 && !handOver(bytes)) {
                 ByteBuffer last = bufferWithRoom(count);
                 bytes.readBytes(last.array(), last.arrayOffset() + last.limit(), count);
                 last.limit(last.limit() + count);
-                received += count;
             }
         }
         wakeReader();
+    }
+
+    @GuardedBy("this")
+    private boolean handOver(ByteBuf bytes) {
+        return reader != null && taker != null && waiting.isEmpty() && taker.test(bytes.nioBuffer());
+    }
+
+    @Override
+    public synchronized void offerTo(Predicate<ByteBuffer> next) {
+        taker = next;
     }
 
     @GuardedBy("this")
@@ -137,6 +151,7 @@ final class BodyPipe extends PushedStream implements BodyReceiver {
                 return;
             }
             reader = null;
+            taker = null;
         }
         try {
             workers.execute(woken);

@@ -9,6 +9,7 @@ import io.netty.handler.codec.http.DefaultLastHttpContent;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.ReadableByteChannel;
 import java.util.Iterator;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -121,7 +122,7 @@ final class BodyWriter {
         try {
             piece.writeBytes(prefix);
             while (piece.readableBytes() < full) {
-                if (piece.writeBytes(part, full - piece.readableBytes()) < 0) {
+                if (readInto(piece, full - piece.readableBytes()) < 0) {
                     throw new EOFException("the content ended " + (full - piece.readableBytes())
                             + " bytes before the end of this piece, after " + sent + " of " + head.contentLength()
                             + " bytes were sent");
@@ -133,6 +134,16 @@ final class BodyWriter {
         } finally {
             piece.release();
         }
+    }
+
+    /** Netty reads a plain stream through an array, which is one more copy. */
+    private int readInto(ByteBuf piece, int most) throws IOException {
+        if (part instanceof ReadableByteChannel channel) {
+            int count = channel.read(piece.nioBuffer(piece.writerIndex(), most));
+            piece.writerIndex(piece.writerIndex() + Math.max(0, count));
+            return count;
+        }
+        return piece.writeBytes(part, most);
     }
 
     private void begin(ByteBuf first) throws IOException {

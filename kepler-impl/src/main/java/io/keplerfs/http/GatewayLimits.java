@@ -32,7 +32,7 @@ public record GatewayLimits(
     static final int HEADER_BYTES = 32 << 10;
 
     /** Largest part of a body that one network read returns. */
-    static final int READ_BYTES = 64 << 10;
+    static final int READ_BYTES = 256 << 10;
 
     /** Size of one read from a large file and one write to its client. Each download holds two of them in memory. */
     static final int PIECE_BYTES = 256 << 10;

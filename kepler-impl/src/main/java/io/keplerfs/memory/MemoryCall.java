@@ -98,6 +98,7 @@ final class MemoryCall implements Transport.Responder {
         long body = response.body().remaining();
         if (MessageLimits.allow(lane, head, body)) {
             Message copy = copy(response);
+            response.release();
             finish(() -> answer.complete(copy));
         } else {
             finishFailed("the answer to " + this + " is too large: head " + head + ", body " + body + " bytes");

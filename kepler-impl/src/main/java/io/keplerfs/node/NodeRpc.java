@@ -185,7 +185,9 @@ final class NodeRpc implements Rpc, Transport.Handler {
 
         @Override
         public void respond(Message response) {
-            future.complete(response);
+            if (!future.complete(response)) {
+                response.release();
+            }
         }
 
         @Override

@@ -68,7 +68,7 @@ final class CopyRecovery {
     }
 
     /**
-     * @param isLost whether the copy is still in quarantine
+     * @param isLost whether the copy is still in quarantine, or was not verified since a read error
      * @param pins live references to the chunk
      * @param queued copies queued for this node, counted up to {@link AntiEntropyImport#MAX_HINTS}
      */
@@ -76,7 +76,8 @@ final class CopyRecovery {
 
     private Lack lackOf(Store.Snapshot tables, ChunkId chunk) {
         boolean isLost = tables.chunk(chunk)
-                .filter(row -> row.state() == ChunkRow.State.QUARANTINE)
+                .filter(row -> row.state() == ChunkRow.State.QUARANTINE
+                        || (row.state() == ChunkRow.State.LIVE && tables.verifiedMillis(chunk) == 0))
                 .isPresent();
         int queued = tables.due(node.self(), Long.MAX_VALUE, AntiEntropyImport.MAX_HINTS)
                 .size();

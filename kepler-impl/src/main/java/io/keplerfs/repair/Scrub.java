@@ -3,7 +3,6 @@ package io.keplerfs.repair;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.repair.CopyRecovery.Outcome;
 import io.keplerfs.spi.ChunkRow;
-import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.RepairJob;
@@ -25,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * Hashes every chunk of this disk again within {@link RetentionTimes#scrub} and recovers damaged copies. Confined to the loop.
  *
  * <p>It reads one chunk at a time in the order of their ids, with pauses, so that requests hardly notice it. The store moves a
- * damaged copy to quarantine, and {@link CopyRecovery} has it fetched from another node. {@link ReadErrorRecheck} reads a
- * chunk again that gave a read error.
+ * damaged copy to quarantine, and {@link CopyRecovery} has it fetched from another node. It does the same for a copy that
+ * gives a read error.
  *
  * <p>A round begins after half of that time and is paced to end before the next one. So no chunk waits longer than the whole time,
  * wherever it was in the order. Progress survives a restart. Each round also checks the tables.
@@ -56,7 +55,7 @@ public final class Scrub implements PausableJob {
     private final Loop loop;
     private final Store store;
     private final Function<ChunkRow, CompletableFuture<Outcome>> recovery;
-    private final ReadErrorRecheck retries;
+
     private final Duration roundEvery;
     private final LongSupplier bytesPerSecond;
     private final Deque<ChunkRow> page = new ArrayDeque<>();
@@ -93,7 +92,6 @@ public final class Scrub implements PausableJob {
         this.loop = loop;
         this.store = store;
         this.recovery = recovery;
-        this.retries = new ReadErrorRecheck(loop, store, recovery, () -> paused);
         this.roundEvery = within.dividedBy(2);
         this.bytesPerSecond = bytesPerSecond;
     }
@@ -264,10 +262,10 @@ public final class Scrub implements PausableJob {
                 loop.when(store.readChunk(row.id(), 0, ByteBuffer.allocate(0), true), (whole, failure) -> {
                     if (failure == null) {
                         finishChunk(row, now, Cost.hashed(row), 0, beganNanos);
-                    } else if (failure instanceof MissingChunkException) {
-                        recover(row, now, beganNanos);
+                    } else if (store.failed().isPresent() || failure.getCause() instanceof RejectedExecutionException) {
+                        putBack(row, now, CHECK_EVERY); // says nothing about this chunk
                     } else {
-                        noteReadError(row, now, failure, beganNanos);
+                        recover(row, now, beganNanos);
                     }
                 });
         }
@@ -311,17 +309,6 @@ public final class Scrub implements PausableJob {
         } else {
             page.addFirst(row);
             endStep(pause);
-        }
-    }
-
-    /** Tells a busy store from a bad disk. One read error does not prove that the copy is lost, so it is read again later. */
-    private void noteReadError(ChunkRow row, ScrubProgress now, Throwable failure, long beganNanos) {
-        if (store.failed().isPresent() || failure.getCause() instanceof RejectedExecutionException) {
-            putBack(row, now, CHECK_EVERY);
-        } else {
-            log.warn("chunk {} cannot be read: {}; check this node's disk", row.id(), failure.toString());
-            retries.add(row);
-            finishChunk(row, now, Cost.NOTHING, 1, beganNanos);
         }
     }
 

@@ -17,7 +17,7 @@
  * comparison of owners  AntiEntropy → DigestComparison → DigestClient ··· DigestServer (on the other owner)
  *                                                      → AntiEntropyImport (stores what this node lacks)
  *
- * disk damage           Scrub → CopyRecovery, ReadErrorRecheck
+ * disk damage           Scrub → CopyRecovery
  *
  * manifests             ManifestAudit → VersionChunks (reads manifests), VersionAudit → AuditRpc (asks the owners)
  *                       OldReferenceCheck → UploadNeedCheck (asks the register about references that no audit has renewed)

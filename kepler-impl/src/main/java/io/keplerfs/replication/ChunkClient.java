@@ -3,17 +3,22 @@ package io.keplerfs.replication;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
+import io.keplerfs.spi.Message;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe. */
 final class ChunkClient {
@@ -28,10 +33,14 @@ final class ChunkClient {
         this.rpc = rpc;
     }
 
-    /** Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there. */
+    /**
+     * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
+     *
+     * @param chunk computed from this very buffer, because this node does not hash its own copy again
+     */
     CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes) {
         return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
-                .thenCompose(have -> have ? CompletableFuture.completedFuture(null) : put(to, chunk, bytes));
+                .thenCompose(have -> have ? CompletableFuture.completedFuture(null) : put(to, chunk, pin, bytes));
     }
 
     /**
@@ -41,7 +50,7 @@ final class ChunkClient {
     CompletableFuture<Void> storeOnlyCopy(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes) {
         return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
                 .thenCompose(have -> have ? isWhole(to, chunk) : CompletableFuture.completedFuture(false))
-                .thenCompose(whole -> whole ? CompletableFuture.completedFuture(null) : put(to, chunk, bytes));
+                .thenCompose(whole -> whole ? CompletableFuture.completedFuture(null) : put(to, chunk, pin, bytes));
     }
 
     private CompletableFuture<Boolean> isWhole(NodeId at, ChunkId chunk) {
@@ -57,22 +66,24 @@ final class ChunkClient {
      * UploadReleasedException} if the node takes the upload for dead and has recorded nothing. Fails with {@link
      * NoRoomException} if the reference is recorded, but the disk is full.
      *
-     * @param newBytes whether the upload is still running
+     * @param newBytes whether the upload is still running. A node without the bytes may then leave the reference to their put
      */
     CompletableFuture<Boolean> pin(NodeId to, ChunkRef chunk, Pin pin, boolean newBytes) {
         return rpc.call(to, Lane.CONTROL, ChunkMessages.pin(chunk, pin, newBytes), PIN_TIMEOUT)
-                .thenCompose(answer -> switch (new WireReader(answer.head()).u8()) {
-                    case ChunkMessages.HAVE -> CompletableFuture.completedFuture(true);
-                    case ChunkMessages.NEEDED -> CompletableFuture.completedFuture(false);
-                    case ChunkMessages.NO_ROOM -> CompletableFuture.failedFuture(new NoRoomException(to, chunk));
-                    case ChunkMessages.RELEASED ->
-                        CompletableFuture.failedFuture(new UploadReleasedException(
-                                "upload " + pin.upload() + " of " + pin.bucket() + "/" + pin.key()
-                                        + " was taken for dead and released on " + to + ". Begin the put anew"));
-                    default ->
-                        CompletableFuture.failedFuture(
-                                new MalformedMessageException(to + " answered a pin with an unknown code"));
-                });
+                .thenCompose(answer -> hasBytes(to, chunk, answer));
+    }
+
+    private static CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, Message answer) {
+        return switch (new WireReader(answer.head()).u8()) {
+            case ChunkMessages.HAVE -> CompletableFuture.completedFuture(true);
+            case ChunkMessages.NEEDED -> CompletableFuture.completedFuture(false);
+            case ChunkMessages.NO_ROOM -> CompletableFuture.failedFuture(new NoRoomException(to, chunk));
+            case ChunkMessages.RELEASED ->
+                CompletableFuture.failedFuture(new UploadReleasedException("the upload of chunk " + chunk.id()
+                        + " was taken for dead and released on " + to + ". Begin the put anew"));
+            default ->
+                CompletableFuture.failedFuture(new MalformedMessageException(to + " answered with an unknown code"));
+        };
     }
 
     /** Records references at the node. Completes with the chunks of which it has both the reference and the bytes. */
@@ -89,25 +100,31 @@ final class ChunkClient {
 
     /** Sends the bytes of a chunk. Fails with {@link NoRoomException} if the disk is full. */
     CompletableFuture<Void> put(NodeId to, ChunkId chunk, ByteBuffer bytes) {
-        return rpc.call(to, Lane.BULK, ChunkMessages.put(chunk, bytes.duplicate()), BULK_SILENCE)
-                .thenCompose(answer -> new WireReader(answer.head()).u8() == ChunkMessages.NO_ROOM
-                        ? CompletableFuture.failedFuture(
-                                new NoRoomException(to, new ChunkRef(chunk, bytes.remaining())))
-                        : CompletableFuture.completedFuture(null));
+        return put(to, chunk, null, bytes);
+    }
+
+    private CompletableFuture<Void> put(NodeId to, ChunkId chunk, @Nullable Pin pin, ByteBuffer bytes) {
+        return rpc.call(to, Lane.BULK, ChunkMessages.put(chunk, pin, bytes.duplicate()), BULK_SILENCE)
+                .thenCompose(answer -> hasBytes(to, new ChunkRef(chunk, bytes.remaining()), answer))
+                .thenAccept(stored -> {});
     }
 
     /** Reads a part of a chunk. Fails with {@link MissingChunkException} if the node has no good copy. */
-    CompletableFuture<ByteBuffer> get(NodeId from, ChunkId chunk, int offset, int length, boolean verify) {
+    CompletableFuture<LentBuffer> get(NodeId from, ChunkId chunk, int offset, int length, boolean verify) {
         return rpc.call(from, Lane.BULK, ChunkMessages.get(chunk, offset, length, verify), BULK_SILENCE)
                 .thenCompose(answer -> {
-                    if (new WireReader(answer.head()).u8() == ChunkMessages.MISSING) {
+                    int code = new WireReader(answer.head()).u8();
+                    if (code == ChunkMessages.UNREADABLE) {
+                        return CompletableFuture.failedFuture(
+                                new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
+                    } else if (code == ChunkMessages.MISSING) {
                         return CompletableFuture.failedFuture(new MissingChunkException(chunk, "not on " + from));
                     }
                     if (answer.body().remaining() != length) {
                         return CompletableFuture.failedFuture(new MalformedMessageException(
                                 from + " sent " + answer.body().remaining() + " bytes instead of " + length));
                     }
-                    return CompletableFuture.completedFuture(answer.body());
+                    return CompletableFuture.completedFuture(new LentBuffer(answer.body(), answer.onRelease()));
                 });
     }
 }

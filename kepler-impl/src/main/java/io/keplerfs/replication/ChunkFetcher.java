@@ -6,10 +6,11 @@ import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
-import java.nio.ByteBuffer;
+import io.keplerfs.wire.LentBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,12 +19,15 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads chunks from any node with a good copy: from this node, then from the owners, then from every other node, because
- * ownership may just have moved. An owner that turns out to lack the chunk gets a hint. Confined to the loop, except for {@link
- * #fetch}.
+ * ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
+ * except for {@link #fetch}.
+ *
+ * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
  */
 public final class ChunkFetcher {
     /** A second owner is asked after this silence: several times what a healthy disk needs for 4 MB. */
@@ -47,9 +51,9 @@ public final class ChunkFetcher {
      * Reads {@code length} checked bytes of a chunk for a client.
      *
      * @param pin the file that the chunk is read for. Missing copies are restored under this reference
-     * @return a buffer for the caller alone. Fails with {@link UnavailableException} or {@link CorruptFileException}
+     * @return a buffer that the caller releases. Fails with {@link UnavailableException} or {@link CorruptFileException}
      */
-    public CompletableFuture<ByteBuffer> fetch(
+    public CompletableFuture<LentBuffer> fetch(
             ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, offset, length, verify, ownership);
         loop.execute(fetch::askNext);
@@ -65,7 +69,7 @@ public final class ChunkFetcher {
      * <p>Other nodes that lack the chunk get no hint here, because they have tasks of their own. If tasks were queued again,
      * two that fail would reset each other's pauses. Only this node gets a hint if it lacks the chunk.
      */
-    CompletableFuture<ByteBuffer> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
+    CompletableFuture<LentBuffer> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), true, ownership);
         fetch.forCopyTo(target);
         loop.execute(fetch::askNext);
@@ -81,8 +85,9 @@ public final class ChunkFetcher {
         private final Set<NodeId> owners = new LinkedHashSet<>();
         private final Queue<NodeId> candidates;
         private final List<NodeId> missingOn = new ArrayList<>();
+        private final List<NodeId> unreadableOn = new ArrayList<>();
         private final List<String> failures = new ArrayList<>();
-        private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+        private final CompletableFuture<LentBuffer> result = new CompletableFuture<>();
         private @Nullable NodeId copiedTo;
         private int asked;
 
@@ -140,15 +145,18 @@ public final class ChunkFetcher {
             });
         }
 
-        private void found(ByteBuffer bytes) {
+        private void found(LentBuffer bytes) {
             if (result.complete(bytes)) {
-                List<NodeId> lacking =
-                        missingOn.stream().filter(owners::contains).toList();
+                List<NodeId> lacking = Stream.concat(missingOn.stream(), unreadableOn.stream())
+                        .filter(owners::contains)
+                        .toList();
                 // Owners that were not asked may have a copy. The node that has just answered has one, owner or not.
                 int left = Math.max(1, owners.size() - lacking.size());
                 List<NodeId> hinted = lacking.stream().filter(this::mayHint).toList();
                 handoff.hintUnlessQueueIsLong(
                         chunk, pin, hinted, Priority.ofCopiesLeft(left, owners.size()), "read repair");
+            } else {
+                bytes.release();
             }
         }
 
@@ -157,6 +165,9 @@ public final class ChunkFetcher {
         }
 
         private void failed(NodeId node, @Nullable Throwable failure) {
+            if (failure instanceof UnreadableChunkException) {
+                unreadableOn.add(node);
+            }
             if (failure instanceof MissingChunkException) {
                 missingOn.add(node);
             } else {

@@ -13,6 +13,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Views;
+import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
@@ -229,11 +230,18 @@ public final class ChunkHandoff {
                 .map(ownership -> withTimeout("the fetch", fetcher.fetchForCopy(chunk, pin, task.target(), ownership)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("no view yet")))
                 .thenCompose(bytes -> awaitBandwidth(task, chunk).thenApply(permitted -> bytes))
-                .thenCompose(bytes -> withTimeout("the put", client.put(task.target(), chunk.id(), bytes)))
+                .thenCompose(bytes -> withTimeout("the put", putAndRelease(task.target(), chunk, bytes)))
                 .thenRun(() -> rates.sent(task.target(), chunk.sizeBytes(), loop.nanoTime()))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(new CopyFailedException(chunk, task.target(), failure)));
+    }
+
+    /** Returns a copy of the future, because the call still reads the buffer after a timeout has ended that copy. */
+    private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, LentBuffer buffer) {
+        return client.put(target, chunk.id(), buffer.bytes())
+                .whenComplete((done, failure) -> buffer.release())
+                .copy();
     }
 
     private <T> CompletableFuture<T> withTimeout(String what, CompletableFuture<T> step) {

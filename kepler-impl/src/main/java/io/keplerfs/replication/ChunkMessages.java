@@ -9,6 +9,7 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the requests about chunks and uploads, and their answers.
@@ -17,8 +18,9 @@ import java.util.List;
  * pin      u8 kind | chunk | uint size | bool new | pin                -> u8 1 have it, 0 send it, 2 the upload was released,
  *                                                                            3 pinned, but there is no room for the bytes
  * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
- * put      u8 kind | chunk                          body: the bytes    -> u8 0, 3 there is no room
- * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing
+ * put      u8 kind | chunk | bool new | pin if new  body: the bytes    -> u8 1 stored, 2 or 3 as above
+ * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing,
+ *                                                                            2 read error
  * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
  * confirm  u8 kind | list of uuid upload                               -> for each u8 0
  * state    u8 kind | list of uuid upload                               -> for each u8 0 unknown, 1 confirmed, 2 released
@@ -26,11 +28,12 @@ import java.util.List;
  * </pre>
  *
  * <p>New bytes belong to an upload that is still running. Others are copies of acknowledged chunks, for which more room is
- * kept.
+ * kept. The put of new bytes repeats their pin, so an owner that answers "send it" need not have recorded that pin.
  */
 final class ChunkMessages {
     static final int FOUND = 0;
     static final int MISSING = 1;
+    static final int UNREADABLE = 2;
     static final int NEEDED = 0;
     static final int HAVE = 1;
     static final int RELEASED = 2;
@@ -56,9 +59,14 @@ final class ChunkMessages {
         return Message.of(out.list(chunks, WireWriter::chunk).toBuffer());
     }
 
-    static Message put(ChunkId chunk, ByteBuffer bytes) {
-        return new Message(
-                new WireWriter().u8(MessageKind.CHUNK_PUT.code()).chunk(chunk).toBuffer(), bytes);
+    /** @param pin null for a copy, whose reference the owner has recorded before */
+    static Message put(ChunkId chunk, @Nullable Pin pin, ByteBuffer bytes) {
+        WireWriter out =
+                new WireWriter().u8(MessageKind.CHUNK_PUT.code()).chunk(chunk).bool(pin != null);
+        if (pin != null) {
+            write(out, pin);
+        }
+        return new Message(out.toBuffer(), bytes);
     }
 
     static Message get(ChunkId chunk, int offset, int length, boolean verify) {

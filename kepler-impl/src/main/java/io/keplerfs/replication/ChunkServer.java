@@ -13,9 +13,12 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport.Responder;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.BufferPool;
+import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -30,11 +33,13 @@ public final class ChunkServer {
     /** The bytes of an answer are allocated here. So a peer cannot ask for more than the largest chunk. */
     private final int largestChunkBytes;
 
+    private final NodeId self;
     private final Store store;
     private final UploadRetention retention;
 
     /** @param retention tells which references stay here even if other nodes want them released */
     public ChunkServer(Rpc rpc, Store store, int largestChunkBytes, UploadRetention retention) {
+        this.self = rpc.self();
         this.store = store;
         this.retention = retention;
         this.largestChunkBytes = largestChunkBytes;
@@ -52,14 +57,25 @@ public final class ChunkServer {
         int size = head.uint();
         boolean newBytes = head.bool();
         Pin pin = ChunkMessages.readPin(head);
+        // The put of a new chunk brings the pin again. So its bytes need not wait for an fsync here.
+        CompletableFuture<Boolean> leftToPut = newBytes
+                ? store.read(tables -> tables.chunk(chunk).isEmpty()
+                        && !isReleased(tables, pin)
+                        && room(size, true) == ChunkMessages.NEEDED)
+                : completedFuture(false);
         answer(
                 responder,
-                store.write(tables -> (int) recordPins(tables, List.of(chunk), pin)[0])
-                        .thenCompose(code -> code == ChunkMessages.RELEASED
-                                ? CompletableFuture.completedFuture(code)
-                                : isWhole(chunk, code == ChunkMessages.HAVE)
-                                        .thenApply(whole -> whole ? ChunkMessages.HAVE : room(size, newBytes))),
+                leftToPut.thenCompose(
+                        left -> left ? completedFuture(ChunkMessages.NEEDED) : pinNow(chunk, pin, size, newBytes)),
                 ChunkMessages::code);
+    }
+
+    private CompletableFuture<Integer> pinNow(ChunkId chunk, Pin pin, int size, boolean newBytes) {
+        return store.write(tables -> (int) recordPins(tables, List.of(chunk), pin)[0])
+                .thenCompose(code -> code == ChunkMessages.RELEASED
+                        ? completedFuture(code)
+                        : isWhole(chunk, code == ChunkMessages.HAVE)
+                                .thenApply(whole -> whole ? ChunkMessages.HAVE : room(size, newBytes)));
     }
 
     /**
@@ -112,14 +128,36 @@ public final class ChunkServer {
     }
 
     private void put(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
+        ChunkId chunk = head.chunk();
+        CompletableFuture<Integer> stored =
+                head.bool() ? pinAndWrite(from, chunk, ChunkMessages.readPin(head), body) : write(chunk, body);
         answer(
                 responder,
-                store.writeChunk(head.chunk(), body)
-                        .thenApply(done -> 0)
-                        .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof DiskFullException
-                                ? CompletableFuture.completedFuture(ChunkMessages.NO_ROOM)
-                                : CompletableFuture.failedFuture(failure)),
+                stored.exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof DiskFullException
+                        ? CompletableFuture.completedFuture(ChunkMessages.NO_ROOM)
+                        : CompletableFuture.failedFuture(failure)),
                 ChunkMessages::code);
+    }
+
+    private CompletableFuture<Integer> write(ChunkId chunk, ByteBuffer bytes) {
+        return store.writeChunk(chunk, bytes).thenApply(done -> ChunkMessages.HAVE);
+    }
+
+    /**
+     * Makes reference and bytes durable at the same time. Waits for both even if one fails, because the store reads the buffer.
+     *
+     * <p>The write may rely on a copy that is collected just before the pin. The pin then finds it in the trash, and the bytes are
+     * written again.
+     */
+    private CompletableFuture<Integer> pinAndWrite(NodeId from, ChunkId chunk, Pin pin, ByteBuffer bytes) {
+        CompletableFuture<Integer> pinned = store.write(tables -> {
+            int code = recordPins(tables, List.of(chunk), pin)[0];
+            return code == ChunkMessages.NEEDED && tables.chunk(chunk).isEmpty() ? ChunkMessages.HAVE : code;
+        });
+        CompletableFuture<Void> written =
+                from.equals(self) ? store.writeHashedChunk(chunk, bytes) : store.writeChunk(chunk, bytes);
+        return CompletableFuture.allOf(pinned, written)
+                .thenCompose(both -> pinned.join() == ChunkMessages.NEEDED ? write(chunk, bytes) : pinned);
     }
 
     /**
@@ -170,26 +208,35 @@ public final class ChunkServer {
             responder.fail("asked for " + length + " bytes of a chunk, the most is " + largestChunkBytes);
             return;
         }
-        read(chunk, offset, length, verify).whenComplete((bytes, failure) -> {
-            Throwable cause = CompletionFailures.unwrap(failure);
+        LentBuffer buffer = BufferPool.SHARED.take(length);
+        read(chunk, offset, buffer.bytes(), verify).whenComplete((bytes, failure) -> {
             if (bytes != null) {
                 responder.respond(
-                        new Message(ChunkMessages.code(ChunkMessages.FOUND).head(), bytes));
-            } else if (cause instanceof MissingChunkException) {
-                responder.respond(ChunkMessages.code(ChunkMessages.MISSING));
+                        new Message(ChunkMessages.code(ChunkMessages.FOUND).head(), bytes, buffer.onRelease()));
             } else {
-                responder.fail(reason(cause));
+                buffer.release();
+                answerFailedRead(responder, CompletionFailures.unwrap(failure));
             }
         });
     }
 
+    private static void answerFailedRead(Responder responder, @Nullable Throwable cause) {
+        if (cause instanceof MissingChunkException) {
+            responder.respond(ChunkMessages.code(ChunkMessages.MISSING));
+        } else if (cause instanceof UnreadableChunkException) {
+            responder.respond(ChunkMessages.code(ChunkMessages.UNREADABLE));
+        } else {
+            responder.fail(reason(cause));
+        }
+    }
+
     /** A reader of a version that was replaced may find its chunks in the trash. */
-    private CompletableFuture<ByteBuffer> read(ChunkId chunk, int offset, int length, boolean verify) {
-        return store.readChunk(chunk, offset, ByteBuffer.allocate(length), verify)
+    private CompletableFuture<ByteBuffer> read(ChunkId chunk, int offset, ByteBuffer into, boolean verify) {
+        return store.readChunk(chunk, offset, into, verify)
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof MissingChunkException
                         ? store.restore(chunk)
                                 .thenCompose(back -> back
-                                        ? store.readChunk(chunk, offset, ByteBuffer.allocate(length), verify)
+                                        ? store.readChunk(chunk, offset, into, verify)
                                         : CompletableFuture.failedFuture(failure))
                         : CompletableFuture.failedFuture(failure));
     }

@@ -2,17 +2,18 @@ package io.keplerfs.tcp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.spi.Message;
+import io.keplerfs.wire.BufferPool;
+import io.keplerfs.wire.LentBuffer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory for received request bodies over all peers, and reuses their arrays. Requests are served in order, so that
+ * Limits the memory for received request bodies over all peers, and borrows it from a {@link BufferPool}. Requests are served in order, so that
  * a large body gets its turn. Thread-safe.
  */
 final class BodyPool {
@@ -20,30 +21,25 @@ final class BodyPool {
     private static final long MAX_BYTES = 128L << 20;
     /** A share of the heap that the host application does not notice. */
     private static final int SHARE_OF_HEAP = 8;
-    /** Smaller arrays are cheaper to allocate than to keep. */
-    private static final int MIN_POOLED_BYTES = 64 << 10;
 
     private static final long CHECK_MILLIS = 100;
 
     private final TransportContext context;
+    private final BufferPool memory;
     private final long budgetBytes;
 
     @GuardedBy("this")
     private final Queue<Object> waiting = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private final Deque<byte[]> free = new ArrayDeque<>();
-
-    @GuardedBy("this")
     private long usedBytes;
 
     @GuardedBy("this")
-    private long freeBytes;
+    private long trimmedNanos;
 
-    @GuardedBy("this")
-    private long lastUsedNanos;
-
-    BodyPool(TransportContext context, long budgetBytes) {
+    BodyPool(TransportContext context, BufferPool memory, long budgetBytes) {
+        this.memory = memory;
+        this.trimmedNanos = context.now();
         this.context = context;
         this.budgetBytes = budgetBytes;
     }
@@ -64,35 +60,23 @@ final class BodyPool {
         if (length == 0) {
             return unpooled(0);
         }
-        int size = length < MIN_POOLED_BYTES ? length : roundUp(length);
-        byte[] reused;
         synchronized (this) {
-            if (!awaitTurn(size, cancelled)) {
+            if (!awaitTurn(length, cancelled)) {
                 return null;
             }
-            usedBytes += size;
-            lastUsedNanos = context.now();
-            reused = reuse(size);
+            usedBytes += length;
         }
-        return new Buffer(reused.length > 0 ? reused : allocate(size), size);
-    }
-
-    private byte[] allocate(int size) {
-        boolean made = false;
         try {
-            byte[] array = new byte[size];
-            made = true;
-            return array;
-        } finally {
-            if (!made) {
-                reclaim(size, new byte[0]);
-            }
+            return new Buffer(memory.take(length), length);
+        } catch (OutOfMemoryError failure) {
+            reclaim(length);
+            throw failure;
         }
     }
 
     /** Allocates memory outside of the budget, for lanes with small messages. */
     Buffer unpooled(int length) {
-        return new Buffer(new byte[length], 0);
+        return new Buffer(LentBuffer.unpooled(ByteBuffer.allocate(length)), 0);
     }
 
     private synchronized boolean awaitTurn(int size, BooleanSupplier cancelled) throws InterruptedException {
@@ -112,34 +96,8 @@ final class BodyPool {
         }
     }
 
-    /** Chunks of one cluster have the same size, so a few sizes are enough. At most an eighth is wasted. */
-    private static int roundUp(int length) {
-        int step = Integer.highestOneBit(length) >> 3;
-        return (length + step - 1) / step * step;
-    }
-
-    @GuardedBy("this")
-    private byte[] reuse(int size) {
-        for (byte[] array : free) {
-            if (array.length == size) {
-                free.removeFirstOccurrence(array);
-                freeBytes -= size;
-                return array;
-            }
-        }
-        while (!free.isEmpty() && usedBytes + freeBytes > budgetBytes) {
-            freeBytes -= free.removeLast().length;
-        }
-        return new byte[0];
-    }
-
-    private synchronized void reclaim(int size, byte[] array) {
+    private synchronized void reclaim(int size) {
         usedBytes -= size;
-        if (array.length >= MIN_POOLED_BYTES && usedBytes + freeBytes + array.length <= budgetBytes) {
-            free.addFirst(array);
-            freeBytes += array.length;
-        }
-        lastUsedNanos = context.now();
         notifyAll();
     }
 
@@ -148,51 +106,54 @@ final class BodyPool {
         return usedBytes;
     }
 
-    /** Drops the free arrays if the pool was not used for this time. */
-    synchronized void trim(Duration unused) {
-        if (!free.isEmpty() && context.passed(unused, lastUsedNanos)) {
-            free.clear();
-            freeBytes = 0;
+    /** Gives up the free memory, at most once in this time. */
+    synchronized void trim(Duration interval) {
+        if (context.passed(interval, trimmedNanos)) {
+            trimmedNanos = context.now();
+            memory.trim();
         }
     }
 
     /** The memory of one body, from its first byte until its answer was sent. Only the first release counts. Thread-safe. */
     final class Buffer {
-        private final byte[] array;
+        private final LentBuffer lent;
         private final int size;
         private final AtomicBoolean back = new AtomicBoolean();
 
-        private Buffer(byte[] array, int size) {
-            this.array = array;
+        private Buffer(LentBuffer lent, int size) {
+            this.lent = lent;
             this.size = size;
         }
 
-        byte[] array() {
-            return array;
+        ByteBuffer bytes() {
+            return lent.bytes().duplicate();
         }
 
-        /** Returns whether the answer contains this body. Then the body is needed until the answer was sent. */
+        /** Returns whether the answer may contain this body. Then the body is needed until the answer was sent. */
         boolean isPartOf(Message answer) {
-            return isArrayOf(answer.head()) || isArrayOf(answer.body());
+            return mayShareMemory(answer.head()) || mayShareMemory(answer.body());
         }
 
         // Only the identity of the array matters, not the position in it.
         @SuppressWarnings("ByteBufferBackingArray")
-        private boolean isArrayOf(ByteBuffer buffer) {
-            return buffer.hasArray() ? buffer.array() == array : buffer.hasRemaining();
+        private boolean mayShareMemory(ByteBuffer buffer) {
+            return buffer.hasArray()
+                    ? lent.bytes().hasArray() && buffer.array() == lent.bytes().array()
+                    : buffer.hasRemaining();
         }
 
         /** Returns the memory to the pool. The next body may overwrite it. */
         void release() {
             if (back.compareAndSet(false, true) && size > 0) {
-                reclaim(size, array);
+                lent.release();
+                reclaim(size);
             }
         }
 
-        /** Returns the budget but not the array, because the handler may still read it. */
+        /** Returns the budget but not the memory, because the handler may still read it. */
         void releaseWithoutReuse() {
             if (back.compareAndSet(false, true) && size > 0) {
-                reclaim(size, new byte[0]);
+                reclaim(size);
             }
         }
     }

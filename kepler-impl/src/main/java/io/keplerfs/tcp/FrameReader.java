@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads frames from a blocking channel, in the order header, head, body. Confined to one thread.
  *
- * <p>Small frames are read many at a time through a buffer, large bodies directly into their array. Every method throws {@link
+ * <p>Small frames are read many at a time through a buffer, large bodies directly into their own. Every method throws {@link
  * EOFException} if the channel ends within a frame.
  */
 final class FrameReader {
@@ -57,24 +57,25 @@ final class FrameReader {
     /** @throws MalformedMessageException if the checksum is wrong */
     byte[] head(FrameHeader header) throws IOException {
         byte[] head = new byte[header.headBytes()];
-        read(head, head.length);
+        read(ByteBuffer.wrap(head));
         header.verify(head);
         return head;
     }
 
-    /** Fills the first {@code length} bytes of an array. */
-    void read(byte[] into, int length) throws IOException {
-        int done = 0;
-        while (done < length) {
-            int left = length - done;
+    /** Fills a buffer from its position to its limit. The position does not move. */
+    void read(ByteBuffer into) throws IOException {
+        int done = into.position();
+        while (done < into.limit()) {
+            int left = into.limit() - done;
             if (buffer.hasRemaining()) {
                 int some = Math.min(left, buffer.remaining());
-                buffer.get(into, done, some);
+                into.put(done, buffer, buffer.position(), some);
+                buffer.position(buffer.position() + some);
                 done += some;
             } else if (left < BUFFER_BYTES) {
                 fillOrEnd();
             } else {
-                done += readSome(ByteBuffer.wrap(into, done, Math.min(left, SLICE_BYTES)));
+                done += readSome(into.slice(done, into.isDirect() ? left : Math.min(left, SLICE_BYTES)));
             }
         }
     }

@@ -7,7 +7,7 @@ import java.nio.channels.WritableByteChannel;
 
 /**
  * Writes frames to a blocking channel. Small frames are collected until {@link #flush}, large bodies are written in slices
- * directly from their array. Confined to one thread.
+ * directly from their buffer. Confined to one thread.
  */
 final class FrameWriter {
     static final int BUFFER_BYTES = 64 << 10;

@@ -151,8 +151,8 @@ final class IncomingConnection {
             inProgress.add(request);
             keptBytes += kept;
         }
-        ByteBuffer bytes = ByteBuffer.wrap(body.array(), 0, header.bodyBytes()).slice();
-        deliver(request, new Message(ByteBuffer.wrap(head), bytes));
+
+        deliver(request, new Message(ByteBuffer.wrap(head), body.bytes()));
     }
 
     private synchronized void awaitRoom(int bytes) throws IOException, InterruptedException {
@@ -172,7 +172,7 @@ final class IncomingConnection {
         receiving = true;
         try {
             byte[] head = reader.head(header);
-            reader.read(body.array(), header.bodyBytes());
+            reader.read(body.bytes());
             complete = true;
             return head;
         } finally {
@@ -212,10 +212,11 @@ final class IncomingConnection {
                 return;
             }
         }
-        finish(request);
+        finish(request, message);
     }
 
-    private void finish(IncomingRequest request) {
+    private void finish(IncomingRequest request, Message answer) {
+        answer.release();
         request.finish();
         synchronized (this) {
             inProgress.remove(request);
@@ -320,7 +321,7 @@ final class IncomingConnection {
             connection.writer().flush();
         } finally {
             sending = false;
-            batch.forEach(answer -> finish(answer.request()));
+            batch.forEach(answer -> finish(answer.request(), answer.message()));
         }
     }
 
@@ -330,6 +331,6 @@ final class IncomingConnection {
             rest = List.copyOf(answers);
             answers.clear();
         }
-        rest.forEach(answer -> finish(answer.request()));
+        rest.forEach(answer -> finish(answer.request(), answer.message()));
     }
 }

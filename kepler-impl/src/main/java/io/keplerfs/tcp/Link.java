@@ -5,6 +5,8 @@ import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.TransportException;
+import io.keplerfs.wire.BufferPool;
+import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.MalformedMessageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -319,9 +321,10 @@ final class Link {
         } else if (header.type() == FrameHeader.Type.FAILURE) {
             calls.refused(header.callId(), new String(head, StandardCharsets.UTF_8));
         } else {
-            byte[] body = new byte[header.bodyBytes()];
-            reader.read(body, body.length);
-            calls.answered(header.callId(), new Message(ByteBuffer.wrap(head), ByteBuffer.wrap(body)));
+            // The caller gets the buffer only when it is full. So a call that ends early cannot release it.
+            LentBuffer body = BufferPool.SHARED.take(header.bodyBytes());
+            reader.read(body.bytes());
+            calls.answered(header.callId(), new Message(ByteBuffer.wrap(head), body.bytes(), body.onRelease()));
         }
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.tls.ThrowawayIdentity;
 import io.keplerfs.tls.TlsIdentity;
+import io.keplerfs.wire.BufferPool;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -103,7 +104,7 @@ public final class TcpTransport implements Transport {
         keys = local.keys();
         TransportContext context = new TransportContext(
                 local.id(), () -> keys, identity, new Threads(local.threads()), nanoClock, random, timings);
-        BodyPool bodies = new BodyPool(context, bodyBudgetBytes);
+        BodyPool bodies = new BodyPool(context, BufferPool.SHARED, bodyBudgetBytes);
         Ticker ticker = new Ticker(this::tick);
         ConnectionAcceptor acceptor = new ConnectionAcceptor(context, handler, bodies, ticker::wake, lobby);
         UnprovenConnections dialing = new UnprovenConnections(context, Integer.MAX_VALUE);

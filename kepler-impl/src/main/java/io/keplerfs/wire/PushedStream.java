@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,14 @@ public abstract class PushedStream extends InputStream {
 
     /** Runs the reader once, when there are bytes or the stream has ended or failed. Its thread may wait for a disk. */
     public abstract void whenReadable(Runnable reader);
+
+    /**
+     * Offers arriving bytes to the taker until the reader is woken next. That saves a copy and a change of threads. The taker never
+     * runs at the same time as the reader, and gets no bytes while earlier ones wait.
+     *
+     * @param taker copies all the bytes and returns true, or leaves them to the reader. It must not wait
+     */
+    public void offerTo(Predicate<ByteBuffer> taker) {}
 
     @Override
     public final int read() throws IOException {

@@ -193,7 +193,6 @@ class DamagedChunkTest {
     void aDirectoryThatWasDeletedIsCreatedAgain() throws IOException {
         Files.delete(fileOf(root, id));
         Files.delete(fileOf(root, id).getParent());
-        Files.delete(fileOf(root, id).getParent().getParent());
 
         stored(store, bytes);
 

@@ -104,10 +104,7 @@ final class DiskFixture {
     /** The file of a live chunk. */
     static Path fileOf(Path root, ChunkId id) {
         String name = id.toString();
-        return root.resolve("chunks")
-                .resolve(name.substring(0, 2))
-                .resolve(name.substring(2, 4))
-                .resolve(name);
+        return root.resolve("chunks").resolve(name.substring(0, 2)).resolve(name);
     }
 
     static List<String> namesIn(Path directory) throws IOException {

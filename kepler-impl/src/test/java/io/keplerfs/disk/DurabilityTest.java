@@ -64,11 +64,11 @@ class DurabilityTest {
     }
 
     @Test
-    void aChunkIsAcknowledgedAfterFileNameParentsAndRowAreForced() {
+    void aChunkIsAcknowledgedAfterFileNameAndRowAreForced() {
         byte[] bytes = DiskFixture.randomBytes(1_500_000, 1);
         ChunkId id = ChunkId.of(ByteBuffer.wrap(bytes));
-        String leaf =
-                "chunks/" + id.toString().substring(0, 2) + "/" + id.toString().substring(2, 4);
+        String leaf = "chunks/" + id.toString().substring(0, 2);
+        DiskFixture.stored(store, new byte[1]);
         disk.events().clear();
 
         recordDone(() -> store.writeChunk(id, ByteBuffer.wrap(bytes)));
@@ -78,10 +78,6 @@ class DurabilityTest {
                         "create tmp/" + id,
                         "write tmp/" + id,
                         "force tmp/" + id,
-                        "mkdir " + leaf.substring(0, 9),
-                        "force-dir chunks",
-                        "mkdir " + leaf,
-                        "force-dir " + leaf.substring(0, 9),
                         "rename tmp/" + id + " " + leaf + "/" + id,
                         "force-dir " + leaf,
                         "commit",
@@ -93,15 +89,17 @@ class DurabilityTest {
         byte[] bytes = DiskFixture.randomBytes(100, 1);
         ChunkId id = ChunkId.of(ByteBuffer.wrap(bytes));
         String first = id.toString().substring(0, 2);
-        String second = id.toString().substring(2, 4);
-        Files.createDirectories(root.resolve("chunks").resolve(first).resolve(second));
+
+        Files.createDirectories(root.resolve("chunks").resolve(first));
         disk.events().clear();
 
         done(store.writeChunk(id, ByteBuffer.wrap(bytes)));
         done(store.collect(List.of(id)));
         done(store.writeChunk(id, ByteBuffer.wrap(bytes)));
 
-        assertThat(disk.events()).containsOnlyOnce("force-dir chunks", "force-dir chunks/" + first);
+        assertThat(disk.events())
+                .containsOnlyOnce("force-dir chunks")
+                .containsSubsequence("mkdir chunks/ff", "force-dir chunks", "force-dir chunks/" + first, "commit");
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.keplerfs.disk;
 
-import static io.keplerfs.disk.DiskFixture.NOON;
 import static io.keplerfs.disk.DiskFixture.done;
 import static io.keplerfs.disk.DiskFixture.failure;
 import static io.keplerfs.disk.DiskFixture.fileOf;
@@ -11,13 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.spi.ChunkRow.State;
 import io.keplerfs.spi.MissingChunkException;
-import io.keplerfs.spi.Store;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -28,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a file with repeated read errors counts as a lost copy, and a disk with errors everywhere as a lost disk. */
+/** Tests that a file with repeated read errors is replaced, and that a disk with errors everywhere counts as a lost disk. */
 class UnreadableChunkTest {
     private static final int SIZE = 1_000;
     private static final int CHUNKS = 20;
@@ -36,7 +35,6 @@ class UnreadableChunkTest {
     @TempDir
     private Path root;
 
-    private final AtomicLong now = new AtomicLong(NOON);
     private final List<ChunkId> ids = new ArrayList<>();
     private RecordingDisk disk;
     private DiskStore store;
@@ -45,7 +43,7 @@ class UnreadableChunkTest {
     @BeforeEach
     void storeChunks() throws IOException {
         disk = new RecordingDisk(root);
-        store = DiskStore.open(DiskFixture.options(root, "node-a", now::get), disk);
+        store = DiskStore.open(DiskFixture.options(root), disk);
         for (int i = 0; i < CHUNKS; i++) {
             ids.add(stored(store, randomBytes(SIZE, i)));
         }
@@ -68,8 +66,7 @@ class UnreadableChunkTest {
 
     private void keepsItsCopy(Throwable error) {
         assertThat(error)
-                .isInstanceOf(IOException.class)
-                .isNotInstanceOf(MissingChunkException.class)
+                .isInstanceOf(UnreadableChunkException.class)
                 .hasMessageContaining(bad.toString())
                 .hasMessageContaining("Input/output error");
         assertThat(state()).isEqualTo(State.LIVE);
@@ -80,25 +77,19 @@ class UnreadableChunkTest {
         return DiskFixture.row(store, bad).orElseThrow().state();
     }
 
-    private void pass(Duration time) {
-        now.addAndGet(time.toMillis());
-    }
-
     @Test
-    void theSecondErrorAfterAWhileMakesItALostCopyLikeADamagedOne() throws IOException {
+    void afterTheSecondErrorACopyIsNotWholeAndStaysUntilGoodBytesReplaceIt() {
         breakFilesOf(List.of(bad));
-        keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
+        keepsItsCopy(failure(store.isWhole(bad)));
+        assertThat(done(store.isWhole(bad))).isFalse();
+        assertThat(fileOf(root, bad)).hasSize(SIZE);
+        disk.events().clear();
 
-        assertThat(readFails()).isInstanceOf(MissingChunkException.class).hasMessageContaining("unreadable");
+        stored(store, randomBytes(SIZE, 0));
 
-        assertThat(state()).isEqualTo(State.QUARANTINE);
-        assertThat(store.usage().chunks()).isEqualTo(CHUNKS - 1);
-        assertThat(fileOf(root, bad)).doesNotExist();
-        assertThat(root.resolve("quarantine").resolve(bad.toString())).hasSize(SIZE);
-        assertThat(Files.readString(root.resolve("quarantine").resolve(bad + ".reason")))
-                .contains("unreadable")
-                .contains("Input/output error");
+        assertThat(disk.events()).contains("force tmp/" + bad);
+        assertThat(store.usage().chunks()).isEqualTo(CHUNKS);
+        keepsItsCopy(failure(store.isWhole(bad)));
     }
 
     @Test
@@ -113,13 +104,15 @@ class UnreadableChunkTest {
     }
 
     @Test
-    void manyErrorsWithinAWhileAreOne() {
+    void errorsAloneNeverRemoveACopyAndARestartRemembersThem() throws IOException {
         breakFilesOf(List.of(bad));
         for (int i = 0; i < 5; i++) {
             keepsItsCopy(readFails());
         }
-        pass(Store.READ_AGAIN_AFTER.minusMillis(1));
-        keepsItsCopy(readFails());
+        store.close();
+        store = DiskStore.open(DiskFixture.options(root), disk);
+
+        assertThat(done(store.isWhole(bad))).isFalse();
     }
 
     @Test
@@ -128,58 +121,45 @@ class UnreadableChunkTest {
         keepsItsCopy(readFails());
         breakFilesOf(List.of());
         done(readAll(store, bad, SIZE, true));
+        done(store.write(tables -> true));
         breakFilesOf(List.of(bad));
-        pass(Store.READ_AGAIN_AFTER);
 
-        keepsItsCopy(readFails());
+        keepsItsCopy(failure(store.isWhole(bad)));
     }
 
     @Test
     void aDiskThatGivesErrorsForEveryFileFailsTheStoreAndLosesNoCopy() {
         breakFilesOf(ids);
         keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
 
-        assertThat(readFails()).hasMessageContaining("store failed").hasMessageContaining("read errors");
+        assertThat(failure(store.isWhole(bad)))
+                .hasMessageContaining("store failed")
+                .hasMessageContaining("read errors");
 
         assertThat(store.failed()).isPresent();
         assertThat(root.resolve("quarantine")).isEmptyDirectory();
     }
 
     @Test
-    void noCopyIsLostWhileOnlyOneOtherChunkCanBeRead() {
-        breakFilesOf(ids.stream()
-                .sorted(java.util.Comparator.comparing(ChunkId::toString))
-                .filter(id -> !id.equals(next()))
-                .toList());
-        keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
+    void oneReadableChunkKeepsTheStoreAlive() {
+        breakFilesOf(ids.stream().sorted().skip(1).toList());
         keepsItsCopy(readFails());
 
-        breakFilesOf(List.of(bad));
-        pass(Store.READ_AGAIN_AFTER.minusMillis(1));
+        assertThat(done(store.isWhole(bad))).isFalse();
         keepsItsCopy(readFails());
-        pass(Duration.ofMillis(1));
-        assertThat(readFails()).isInstanceOf(MissingChunkException.class);
-    }
-
-    /** The chunks in the order in which the store tries them. */
-    private ChunkId next() {
-        List<String> names = ids.stream().map(ChunkId::toString).sorted().toList();
-        return ChunkId.parse(names.get((names.indexOf(bad.toString()) + 1) % CHUNKS));
     }
 
     @Test
     void aProcessThatCannotOpenAnyFileHasNoBadDisk() throws IOException {
         breakFilesOf(ids);
         keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
+
         Path identity = root.resolve("node.json");
         Path aside = root.resolve("aside");
         Files.move(identity, aside);
         // Simulates a limit on open files: the file exists and cannot be read.
         Files.createDirectory(identity);
-
+        failure(store.isWhole(bad));
         keepsItsCopy(readFails());
 
         Files.delete(identity);
@@ -187,20 +167,29 @@ class UnreadableChunkTest {
     }
 
     @Test
-    void theOnlyOtherChunkIsEnough() {
+    void errorsOfTheOnlyTwoChunksDoNotFailTheStore() {
         done(store.collect(ids.subList(2, CHUNKS)));
+        breakFilesOf(ids);
+        keepsItsCopy(readFails());
+
+        assertThat(done(store.isWhole(bad))).isFalse();
+    }
+
+    @Test
+    void aReplacementWhoseRowFindsNoRoomKeepsItsFile() {
         breakFilesOf(List.of(bad));
         keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
+        disk.failCommit(new SQLException("database or disk is full", "", 13));
 
-        assertThat(readFails()).isInstanceOf(MissingChunkException.class);
+        failure(store.writeChunk(bad, ByteBuffer.wrap(randomBytes(SIZE, 0))));
+
+        assertThat(store.failed()).isEmpty();
+        assertThat(fileOf(root, bad)).hasSize(SIZE);
     }
 
     @Test
     void aFileThatCannotBeMovedIsALostCopyTooAndAnotherTakesItsPlace() throws IOException {
-        breakFilesOf(List.of(bad));
-        keepsItsCopy(readFails());
-        pass(Store.READ_AGAIN_AFTER);
+        Files.write(fileOf(root, bad), new byte[SIZE]);
         disk.fail("rename");
 
         assertThat(readFails()).isInstanceOf(MissingChunkException.class);

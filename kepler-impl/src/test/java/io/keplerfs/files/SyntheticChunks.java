@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -65,9 +67,14 @@ final class SyntheticChunks {
                     Function<Store.Transaction, Object> change = (Function<Store.Transaction, Object>) arguments[0];
                     yield store.write(tables -> change.apply(counted(tables)));
                 }
-                case "writeChunk" -> {
+                case "writeChunk", "writeHashedChunk" -> {
                     bytesWritten += ((ByteBuffer) arguments[1]).remaining();
                     yield call(store, method, arguments);
+                }
+                case "read" -> {
+                    @SuppressWarnings("unchecked") // the type of Store.read
+                    Function<Store.Snapshot, Object> query = (Function<Store.Snapshot, Object>) arguments[0];
+                    yield store.read(tables -> query.apply(withRows(tables)));
                 }
                 case "isWhole" ->
                     isSynthetic((ChunkId) arguments[0])
@@ -92,6 +99,14 @@ final class SyntheticChunks {
             into.put(at(number, offset));
         }
         return CompletableFuture.completedFuture(into.position(begin));
+    }
+
+    private static Store.Snapshot withRows(Store.Snapshot tables) {
+        return proxy(
+                Store.Snapshot.class,
+                (self, method, arguments) -> method.getName().equals("chunk") && isSynthetic((ChunkId) arguments[0])
+                        ? Optional.of(new ChunkRow((ChunkId) arguments[0], 0, ChunkRow.State.LIVE))
+                        : call(tables, method, arguments));
     }
 
     private Store.Transaction counted(Store.Transaction tables) {

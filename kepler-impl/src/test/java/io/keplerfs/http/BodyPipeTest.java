@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -85,6 +87,26 @@ class BodyPipeTest {
         pipe.whenReadable(woken::incrementAndGet);
         assertThat(woken).hasValue(1);
         pipe.fail(new IOException("gone"));
+        assertThat(woken).hasValue(2);
+    }
+
+    @Test
+    void aTakerGetsBytesOnlyWhileTheReaderWaitsAndNeverOutOfOrder() throws IOException {
+        List<Byte> taken = new ArrayList<>();
+        AtomicInteger woken = new AtomicInteger();
+        pipe.offerTo(bytes -> bytes.get(0) != 2 && taken.add(bytes.get(0)));
+        pipe.whenReadable(woken::incrementAndGet);
+        give(new byte[] {1});
+        assertThat(woken).hasValue(0);
+        assertThat(pipe.heldBytes()).isZero();
+
+        give(new byte[] {2});
+        give(new byte[] {3});
+        assertThat(pipe.readNBytes(2)).containsExactly(2, 3);
+        pipe.whenReadable(woken::incrementAndGet);
+        give(new byte[] {4});
+
+        assertThat(taken).containsExactly((byte) 1);
         assertThat(woken).hasValue(2);
     }
 

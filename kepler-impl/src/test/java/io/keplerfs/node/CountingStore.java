@@ -29,7 +29,7 @@ final class CountingStore {
     Store counted() {
         return (Store) Proxy.newProxyInstance(
                 Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, given) -> {
-                    if (method.getName().equals("writeChunk") && counted.contains((ChunkId) given[0])) {
+                    if (method.getName().matches("write(Hashed)?Chunk") && counted.contains((ChunkId) given[0])) {
                         writes.incrementAndGet();
                     }
                     try {

@@ -100,7 +100,7 @@ class FullDisksTest {
                     if (method.getName().equals("write") && room.get() < 0) {
                         return CompletableFuture.failedFuture(new DiskFullException("disk full"));
                     }
-                    if (method.getName().equals("writeChunk")
+                    if (method.getName().matches("write(Hashed)?Chunk")
                             && !usage.hasRoomForCopy(((ByteBuffer) given[1]).remaining())) {
                         return CompletableFuture.failedFuture(new DiskFullException("disk full"));
                     }

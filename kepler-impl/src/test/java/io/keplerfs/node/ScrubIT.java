@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damages the files of a running node and tests that the scrub repairs them. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -126,6 +129,27 @@ class ScrubIT {
             }
             // The own copies of the coordinator are all good again, so it needs no other node.
             assertThat(chunkFiles(root.resolve("a"))).hasSize(chunks);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aReaderOrTheScrubHasAnUnreadableFileReplaced(boolean byReader) throws Exception {
+        RetentionTimes times = byReader ? RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)) : AGES;
+        try (DiskCluster cluster = new DiskCluster(directories(3), times)) {
+            cluster.bucket(0).put("file", content(1, 2), PutOptions.defaults().withDurability(Durability.ALL));
+            Path bad = chunkFiles(root.resolve("a")).get(0);
+            byte[] bytes = Files.readAllBytes(bad);
+            // A link to itself gives an I/O error.
+            Files.move(Files.createSymbolicLink(root.resolve("loop"), bad), bad, StandardCopyOption.ATOMIC_MOVE);
+
+            if (byReader) {
+                assertThat(cluster.read(0, "file")).isEqualTo(content(1, 2));
+            }
+
+            await().atMost(DiskCluster.PATIENCE).until(() -> Files.isRegularFile(bad));
+            assertThat(bad).hasBinaryContent(bytes);
+            assertThat(root.resolve("a/quarantine")).isEmptyDirectory();
         }
     }
 

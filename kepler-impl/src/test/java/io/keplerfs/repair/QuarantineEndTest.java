@@ -76,12 +76,8 @@ class QuarantineEndTest {
         disk.writeChunk(CHUNK, BYTES.duplicate()).join();
         disk.write(tables -> tables.pin(CHUNK, PIN)).join();
         String name = CHUNK.toString();
-        Files.write(
-                root.resolve("chunks")
-                        .resolve(name.substring(0, 2))
-                        .resolve(name.substring(2, 4))
-                        .resolve(name),
-                new byte[] {1, 2, 4});
+        Files.write(root.resolve("chunks").resolve(name.substring(0, 2)).resolve(name), new byte[] {1, 2, 4});
+
         disk.readChunk(CHUNK, 0, ByteBuffer.allocate(0), true)
                 .handle((whole, failure) -> failure)
                 .join();

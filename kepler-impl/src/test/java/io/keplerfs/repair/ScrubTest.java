@@ -9,6 +9,7 @@ import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
@@ -102,7 +103,8 @@ class ScrubTest {
             } else if (overloaded) {
                 hashed.completeExceptionally(new IOException("10000 tasks wait", new RejectedExecutionException()));
             } else if (unreadable.contains(chunk)) {
-                hashed.completeExceptionally(new IOException("input/output error"));
+                hashed.completeExceptionally(
+                        new UnreadableChunkException(chunk, new IOException("input/output error")));
             } else {
                 hashedAtMillis.computeIfAbsent(chunk, id -> new ArrayList<>()).add(life.wallMillis());
                 hashed.complete(ByteBuffer.allocate(0));
@@ -180,52 +182,45 @@ class ScrubTest {
     }
 
     @Test
-    void recoversDamagedAndMissingCopiesButNotAfterOneReadError() {
+    void recoversDamagedMissingAndUnreadableCopies() {
         List<ChunkId> ids = some(20);
         missing.addAll(ids.subList(0, 5));
         unreadable.addAll(ids.subList(10, 13));
 
         world.runUntil(this::ended, DAY);
 
-        assertThat(recovered).containsExactlyInAnyOrderElementsOf(missing);
+        assertThat(recovered).hasSize(8).containsAll(missing).containsAll(unreadable);
         assertThat(scrub.progress().found()).isEqualTo(8);
         assertThat(hashedAtMillis).hasSize(CHUNKS - 8);
     }
 
     @Test
-    void recoversACopyAfterTwoReadErrorsBeforeTheNextRound() {
-        List<ChunkId> ids = some(20);
-        unreadable.addAll(ids.subList(10, 13));
-        world.runUntil(this::ended, DAY);
-        assertThat(recovered).isEmpty();
-        // The store gives up a copy after the second error. Here only two of the three fail again.
-        missing.addAll(ids.subList(10, 12));
-        unreadable.clear();
+    void retriesAnUnreadableCopyUntilItIsQueuedAndCountsItOnce() {
+        unreadable.addAll(some(20).subList(10, 13));
         outcome = Outcome.RETRY_LATER;
+        pass(Duration.ofMinutes(10));
+        recovered.clear();
 
-        pass(Store.READ_AGAIN_AFTER.plusMinutes(2));
-
-        assertThat(recovered).containsExactlyInAnyOrderElementsOf(ids.subList(10, 12));
         outcome = Outcome.QUEUED;
-        pass(Store.READ_AGAIN_AFTER.plusMinutes(2));
-        assertThat(recovered).as("retried until they were queued").hasSize(4);
-        assertThat(hashedAtMillis.get(ids.get(12))).hasSize(1);
-        assertThat(scrub.progress().found()).as("counted once").isEqualTo(3);
         pass(Duration.ofHours(2));
-        assertThat(recovered).hasSize(4);
+
+        assertThat(recovered).containsExactlyInAnyOrderElementsOf(unreadable);
+        assertThat(scrub.progress().found()).isEqualTo(3);
     }
 
     @Test
     void aPauseDelaysTheRetriesOfUnreadableChunks() {
         unreadable.addAll(some(1));
-        world.runUntil(this::ended, DAY);
-        missing.addAll(unreadable);
+        outcome = Outcome.RETRY_LATER;
+        pass(Duration.ofSeconds(1));
+        recovered.clear();
+        outcome = Outcome.QUEUED;
         life.execute(scrub::pause);
-        pass(Store.READ_AGAIN_AFTER.multipliedBy(3));
+        pass(Duration.ofMinutes(30));
         assertThat(recovered).isEmpty();
 
         life.execute(scrub::resume);
-        pass(Store.READ_AGAIN_AFTER.multipliedBy(2));
+        pass(Duration.ofMinutes(30));
 
         assertThat(recovered).hasSize(1);
     }

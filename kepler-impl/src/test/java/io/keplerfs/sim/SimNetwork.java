@@ -7,6 +7,8 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.wire.BufferPool;
+import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -115,6 +117,12 @@ public final class SimNetwork {
         }
     }
 
+    /** The pool spoils a released body, so a caller that still uses it fails its test. */
+    private static Message lend(ByteBuffer head, Message answer) {
+        LentBuffer body = BufferPool.SHARED.take(answer.body().remaining());
+        return new Message(head, body.bytes().put(answer.body().duplicate()).flip(), body.onRelease());
+    }
+
     /** Returns a copy, because sender and receiver must not share bytes. */
     private static ByteBuffer copy(ByteBuffer bytes) {
         byte[] taken = new byte[bytes.remaining()];
@@ -205,7 +213,7 @@ public final class SimNetwork {
                     bytes.merge(kind, (long) back.remaining(), Long::sum);
                     send(() -> {
                         world.note(caller.id + " < " + id + " " + kind + " " + checksum(back));
-                        answer.complete(new Message(copy(back), copy(response.body())));
+                        answer.complete(lend(copy(back), response));
                     });
                 }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.wire.BufferPool;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -30,7 +31,7 @@ class BodyPoolTest {
             clock::get,
             new SecureRandom(),
             TransportTimings.STANDARD);
-    private final BodyPool pool = new BodyPool(context, 8 * MEBIBYTE);
+    private final BodyPool pool = new BodyPool(context, new BufferPool(16 * MEBIBYTE), 8 * MEBIBYTE);
 
     private CompletableFuture<BodyPool.Buffer> takeLater(int length, AtomicBoolean cancelled) {
         return CompletableFuture.supplyAsync(() -> {
@@ -43,15 +44,15 @@ class BodyPoolTest {
     }
 
     @Test
-    void aRecycledArrayIsUsedAgain() throws Exception {
+    void releasedMemoryIsUsedAgain() throws Exception {
         BodyPool.Buffer first = pool.take(4 * MEBIBYTE, () -> false);
-        byte[] array = first.array();
+        mark(first);
         first.release();
         first.release();
 
         assertThat(pool.usedBytes()).isZero();
-        assertThat(pool.take(4 * MEBIBYTE - 1000, () -> false).array()).isSameAs(array);
-        assertThat(pool.take(4 * MEBIBYTE, () -> false).array()).isNotSameAs(array);
+        assertThat(pool.take(4 * MEBIBYTE - 1000, () -> false)).matches(BodyPoolTest::isMarked);
+        assertThat(pool.take(4 * MEBIBYTE, () -> false)).matches(other -> !isMarked(other));
     }
 
     @Test
@@ -63,7 +64,7 @@ class BodyPoolTest {
         await().during(Duration.ofMillis(200)).until(() -> !third.isDone());
         first.release();
 
-        assertThat(third.join().array()).hasSizeGreaterThanOrEqualTo(4 * MEBIBYTE);
+        assertThat(third.join().bytes().remaining()).isEqualTo(4 * MEBIBYTE);
         assertThat(pool.usedBytes()).isEqualTo(8 * MEBIBYTE);
     }
 
@@ -75,7 +76,7 @@ class BodyPoolTest {
 
         small.release();
 
-        assertThat(large.join().array()).hasSize(64 * MEBIBYTE);
+        assertThat(large.join().bytes().remaining()).isEqualTo(64 * MEBIBYTE);
     }
 
     @Test
@@ -95,34 +96,47 @@ class BodyPoolTest {
     }
 
     @Test
-    void aForfeitedArrayIsNeverUsedAgain() throws Exception {
+    void forfeitedMemoryIsNeverUsedAgain() throws Exception {
         BodyPool.Buffer lease = pool.take(4 * MEBIBYTE, () -> false);
+        mark(lease);
         lease.releaseWithoutReuse();
         lease.release();
 
         assertThat(pool.usedBytes()).isZero();
-        assertThat(pool.take(4 * MEBIBYTE, () -> false).array()).isNotSameAs(lease.array());
+        assertThat(pool.take(4 * MEBIBYTE, () -> false)).matches(other -> !isMarked(other));
     }
 
     @Test
-    void unusedArraysAreDroppedAfterAWhile() throws Exception {
-        BodyPool.Buffer lease = pool.take(4 * MEBIBYTE, () -> false);
-        lease.release();
+    void unusedMemoryIsDroppedAfterAWhile() throws Exception {
+        mark(pool.take(4 * MEBIBYTE, () -> false)).release();
         clock.addAndGet(Duration.ofMinutes(1).toNanos());
 
         pool.trim(Duration.ofMinutes(1));
+        System.gc();
 
-        assertThat(pool.take(4 * MEBIBYTE, () -> false).array()).isNotSameAs(lease.array());
+        assertThat(pool.take(4 * MEBIBYTE, () -> false)).matches(other -> !isMarked(other));
     }
 
     @Test
     void anAnswerMadeOfTheBodyIsNoticed() throws Exception {
         BodyPool.Buffer lease = pool.take(100_000, () -> false);
 
-        assertThat(lease.isPartOf(Message.of(ByteBuffer.wrap(lease.array(), 5, 6))))
+        assertThat(lease.isPartOf(Message.of(ByteBuffer.wrap(lease.bytes().array(), 5, 6))))
                 .isTrue();
-        assertThat(lease.isPartOf(Message.of(ByteBuffer.wrap(lease.array()).asReadOnlyBuffer())))
+        assertThat(lease.isPartOf(
+                        Message.of(ByteBuffer.wrap(lease.bytes().array()).asReadOnlyBuffer())))
                 .isTrue();
         assertThat(lease.isPartOf(Message.of(ByteBuffer.allocate(10)))).isFalse();
+        BodyPool.Buffer large = pool.take(MEBIBYTE, () -> false);
+        assertThat(large.isPartOf(Message.of(large.bytes()))).isTrue();
+    }
+
+    private static BodyPool.Buffer mark(BodyPool.Buffer body) {
+        body.bytes().put(1, (byte) 7);
+        return body;
+    }
+
+    private static boolean isMarked(BodyPool.Buffer body) {
+        return body.bytes().get(1) == 7;
     }
 }

@@ -57,7 +57,7 @@ class FrameTest {
             assertThat(header.type()).isEqualTo(FrameHeader.Type.ANSWER);
             assertThat(Arrays.equals(reader.head(header), head)).isTrue();
             byte[] read = new byte[bodyBytes];
-            reader.read(read, bodyBytes);
+            reader.read(ByteBuffer.wrap(read, 0, bodyBytes));
             assertThat(Arrays.equals(read, body)).isTrue();
         }
         assertThat(reader.next()).isNull();
@@ -77,7 +77,7 @@ class FrameTest {
         FrameHeader header = reader.next();
         assertThat(reader.head(header)).containsExactly(2);
         byte[] read = new byte[200_000];
-        reader.read(read, read.length);
+        reader.read(ByteBuffer.wrap(read));
         assertThat(ByteBuffer.wrap(read)).isEqualTo(body);
     }
 

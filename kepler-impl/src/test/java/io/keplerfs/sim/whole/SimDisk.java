@@ -8,6 +8,7 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
@@ -308,7 +309,7 @@ final class SimDisk implements Store {
             byte[] bytes = diskContent.files.get(id);
             if (failed != null || random.nextDouble() < diskFaults.ioError) {
                 faults.count("read errors");
-                done.completeExceptionally(new IOException("input/output error while reading chunk " + id));
+                done.completeExceptionally(new UnreadableChunkException(id, new IOException("input/output error")));
             } else if (!isLive(id)) {
                 done.completeExceptionally(new MissingChunkException(id, "not stored here"));
             } else if (bytes == null || isDamaged(id, bytes)) {
