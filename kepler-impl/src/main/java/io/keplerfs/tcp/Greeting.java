@@ -43,7 +43,7 @@ import java.util.UUID;
  */
 final class Greeting {
     static final int MAGIC = 0x4b504c52;
-    static final int VERSION = 2;
+    static final int VERSION = 3;
     private static final byte CONTROL_CODE = 0;
     private static final byte BULK_CODE = 1;
     static final int NONCE_BYTES = 32;
