@@ -16,7 +16,6 @@ import io.keplerfs.wire.WireReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +68,8 @@ final class AcceptorClient {
             return "this node has not joined a cluster yet. Its health tells why";
         } else if (ownerSets.sets().isEmpty()) {
             return "the view of this node does not tell its owners";
+        } else if (!needsAll && ownerSets.isMajority(this::reachable)) {
+            return null;
         }
         for (List<NodeId> owners : ownerSets.sets()) {
             List<NodeId> away =
@@ -85,21 +86,18 @@ final class AcceptorClient {
     /** Sends the same request to every owner. */
     void askAll(RegisterRequest request, long deadline, Round round) {
         Message message = request.encode();
-        askAll(owner -> message, deadline, round);
+        for (NodeId owner : round.ownerSets().owners()) {
+            ask(owner, message, deadline, (answer, failure) -> tell(round, owner, answer, failure));
+        }
     }
 
-    /** Sends every owner the request that the function makes for it. */
-    void askAll(Function<NodeId, Message> requests, long deadline, Round round) {
-        for (NodeId owner : round.ownerSets().owners()) {
-            ask(owner, requests.apply(owner), deadline, (answer, failure) -> {
-                if (answer == null) {
-                    round.failed(owner, describe(failure), isCertainlyUndelivered(failure));
-                } else if (answer instanceof Denial denial) {
-                    round.denied(owner, denial);
-                } else {
-                    round.answered(owner, answer);
-                }
-            });
+    static void tell(Round round, NodeId owner, @Nullable RegisterAnswer answer, @Nullable Throwable failure) {
+        if (answer == null) {
+            round.failed(owner, describe(failure), isCertainlyUndelivered(failure));
+        } else if (answer instanceof Denial denial) {
+            round.denied(owner, denial);
+        } else {
+            round.answered(owner, answer);
         }
     }
 

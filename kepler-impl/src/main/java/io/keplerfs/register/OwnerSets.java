@@ -21,8 +21,10 @@ public record OwnerSets(UUID cluster, long stage, List<List<NodeId>> sets) {
     public static final OwnerSets UNKNOWN = new OwnerSets(new UUID(0, 0), 0, List.of());
 
     public OwnerSets {
-        sets = sets.stream().map(List::copyOf).toList();
-        if (sets.stream().anyMatch(List::isEmpty)) {
+        sets = sets.size() == 1
+                ? List.of(List.copyOf(sets.get(0)))
+                : sets.stream().map(List::copyOf).toList();
+        if (sets.contains(List.of())) {
             throw new IllegalArgumentException("a set of owners is empty: " + sets);
         }
     }
@@ -35,7 +37,12 @@ public record OwnerSets(UUID cluster, long stage, List<List<NodeId>> sets) {
     }
 
     public boolean isMajority(Predicate<NodeId> of) {
-        return !sets.isEmpty() && sets.stream().allMatch(set -> isMajority(set, of));
+        for (List<NodeId> set : sets) {
+            if (!isMajority(set, of)) {
+                return false;
+            }
+        }
+        return !sets.isEmpty();
     }
 
     boolean isMajorityOfAny(Predicate<NodeId> of) {
@@ -43,7 +50,11 @@ public record OwnerSets(UUID cluster, long stage, List<List<NodeId>> sets) {
     }
 
     private static boolean isMajority(List<NodeId> owners, Predicate<NodeId> of) {
-        return owners.stream().filter(of).count() >= Ring.majority(owners.size());
+        int count = 0;
+        for (NodeId owner : owners) {
+            count += of.test(owner) ? 1 : 0;
+        }
+        return count >= Ring.majority(owners.size());
     }
 
     boolean isMajority(Collection<NodeId> of) {

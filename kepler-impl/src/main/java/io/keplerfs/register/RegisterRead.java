@@ -1,14 +1,18 @@
 package io.keplerfs.register;
 
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterAnswer.Found;
 import io.keplerfs.register.RegisterRequest.Query;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +24,11 @@ import org.jspecify.annotations.Nullable;
  * docs/protocol.md#reads.
  */
 final class RegisterRead {
+    /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. */
+    private static final Duration HEDGE_AFTER = Duration.ofMillis(25);
+
     private final AcceptorClient acceptors;
+    private final FastestOwners fastest;
     private final PlantedRegisterBug plantedBug;
     private final RegisterKey key;
     private final long deadline;
@@ -31,11 +39,13 @@ final class RegisterRead {
     /** @param finisher makes a write that keeps the current value */
     RegisterRead(
             AcceptorClient acceptors,
+            FastestOwners fastest,
             PlantedRegisterBug plantedBug,
             RegisterKey key,
             long deadline,
             Supplier<RegisterWrite> finisher) {
         this.acceptors = acceptors;
+        this.fastest = fastest;
         this.plantedBug = plantedBug;
         this.key = key;
         this.deadline = deadline;
@@ -58,29 +68,76 @@ final class RegisterRead {
             }
             return;
         }
-        NodeId nearest = nearest(ownerSets);
-        Message value = new Query(ownerSets.stage(), key, true).encode();
-        Message ballot = new Query(ownerSets.stage(), key, false).encode();
-        Round round = new Round(acceptors::nameOf, ownerSets, Found.class, RegisterRead::isDecided, this::decided);
-        acceptors.askAll(owner -> owner.equals(nearest) ? value : ballot, deadline, round);
+        new Queries(ownerSets).start();
     }
 
-    private NodeId nearest(OwnerSets ownerSets) {
-        List<NodeId> owners = new ArrayList<>(ownerSets.owners());
-        if (owners.contains(acceptors.self())) {
+    /** One round of queries: first to the fastest majority, then to the other owners if that decides nothing. */
+    private final class Queries {
+        private final OwnerSets ownerSets;
+        private final Round round;
+        private final Set<NodeId> unasked;
+        private Loop.Timer hedge = () -> {};
+
+        Queries(OwnerSets ownerSets) {
+            this.ownerSets = ownerSets;
+            this.round = new Round(acceptors::nameOf, ownerSets, Found.class, RegisterRead::isDecided, this::ended);
+            this.unasked = ownerSets.owners();
+        }
+
+        void start() {
+            Collection<NodeId> first = fastest.of(ownerSets, acceptors.loop().nanoTime());
+            NodeId nearest = nearest(first);
+            for (NodeId owner : first) {
+                ask(owner, owner.equals(nearest));
+            }
+            if (!unasked.isEmpty()) {
+                hedge = acceptors.loop().schedule(HEDGE_AFTER, this::askOthers);
+            }
+        }
+
+        private void ask(NodeId owner, boolean withValue) {
+            unasked.remove(owner);
+            acceptors.ask(owner, new Query(ownerSets.stage(), key, withValue).encode(), deadline, (answer, failure) -> {
+                AcceptorClient.tell(round, owner, answer, failure);
+                if (!round.isOver() && round.waiting().size() == unasked.size()) {
+                    askOthers();
+                }
+            });
+        }
+
+        private void askOthers() {
+            List.copyOf(unasked).forEach(owner -> ask(owner, false));
+        }
+
+        private void ended(Round over) {
+            hedge.cancel();
+            if (unasked.isEmpty() && over.won()) {
+                fastest.remember(ownerSets, over.acked());
+            }
+            decided(over);
+        }
+    }
+
+    private NodeId nearest(Collection<NodeId> asked) {
+        if (asked.contains(acceptors.self())) {
             return acceptors.self();
         }
-        owners.removeIf(owner -> !acceptors.reachable(owner));
-        return owners.get(acceptors.loop().random().nextInt(owners.size()));
+        List<NodeId> owners = asked.stream().filter(acceptors::reachable).toList();
+        return owners.isEmpty()
+                ? asked.iterator().next()
+                : owners.get(acceptors.loop().random().nextInt(owners.size()));
     }
 
     /** Whether a majority agrees, or can no longer agree. */
     private static boolean isDecided(Round round) {
+        if (!round.won()) {
+            return false;
+        }
         Map<NodeId, Found> found = round.answers(Found.class);
         Ballot newest = newest(found);
-        boolean possible = round.ownerSets()
-                .isMajority(owner -> round.waiting().contains(owner) || votesFor(found.get(owner), newest));
-        return isAgreed(round, newest) || (round.won() && !possible);
+        return isAgreed(round, newest)
+                || !round.ownerSets()
+                        .isMajority(owner -> round.waiting().contains(owner) || votesFor(found.get(owner), newest));
     }
 
     private void decided(Round round) {
@@ -96,12 +153,9 @@ final class RegisterRead {
     }
 
     private void take(Map<NodeId, Found> found, Ballot newest) {
-        List<NodeId> holders = found.keySet().stream()
-                .filter(owner -> holds(found.get(owner), newest))
-                .toList();
-        List<NodeId> behind = found.keySet().stream()
-                .filter(owner -> !holders.contains(owner))
-                .toList();
+        List<NodeId> holders = new ArrayList<>();
+        List<NodeId> behind = new ArrayList<>();
+        found.forEach((owner, answer) -> (holds(answer, newest) ? holders : behind).add(owner));
         for (NodeId holder : holders) {
             Found answer = found.get(holder);
             if (answer != null && answer.withValue()) {
@@ -161,10 +215,11 @@ final class RegisterRead {
     }
 
     private static Ballot newest(Map<NodeId, Found> found) {
-        return found.values().stream()
-                .map(Found::accepted)
-                .max(Ballot::compareTo)
-                .orElse(Ballot.ZERO);
+        Ballot newest = Ballot.ZERO;
+        for (Found answer : found.values()) {
+            newest = answer.accepted().compareTo(newest) > 0 ? answer.accepted() : newest;
+        }
+        return newest;
     }
 
     private static boolean isAgreed(Round round, Ballot newest) {

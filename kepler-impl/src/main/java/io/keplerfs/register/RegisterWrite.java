@@ -448,8 +448,11 @@ final class RegisterWrite {
 
     /** Since when an owner may have accepted this write. Of attempts through other nodes, only the id tells the time. */
     private long firstSent() {
-        sent.entrySet().removeIf(round -> round.getKey().excludes(round.getValue()));
         long earlier = repeated ? timeOfId() : NEVER;
+        if (sent.isEmpty()) {
+            return earlier;
+        }
+        sent.entrySet().removeIf(round -> round.getKey().excludes(round.getValue()));
         return sent.values().stream().map(Ballot::time).reduce(earlier, Math::min);
     }
 

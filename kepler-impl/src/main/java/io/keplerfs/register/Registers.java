@@ -42,6 +42,7 @@ public final class Registers {
     private final AcceptorClient acceptors;
     private final PlantedRegisterBug plantedBug;
     private final PromiseCache promiseCache;
+    private final FastestOwners fastest = new FastestOwners();
 
     public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup) {
         this(loop, rpc, clock, ownerLookup, ROUND_TIMEOUT, PlantedRegisterBug.NONE);
@@ -129,7 +130,8 @@ public final class Registers {
                 false,
                 BallotWindow.ANY,
                 deadline);
-        return onLoop(() -> new RegisterRead(acceptors, plantedBug, key, deadline, () -> propose(finish)).start());
+        return onLoop(
+                () -> new RegisterRead(acceptors, fastest, plantedBug, key, deadline, () -> propose(finish)).start());
     }
 
     /**

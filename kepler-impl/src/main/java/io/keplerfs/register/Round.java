@@ -5,7 +5,6 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -91,7 +90,7 @@ final class Round {
     }
 
     private void decideIfPossible() {
-        boolean hopeless = !ownerSets.isMajority(owner -> !failures.containsKey(owner));
+        boolean hopeless = !failures.isEmpty() && !ownerSets.isMajority(owner -> !failures.containsKey(owner));
         if (!over && (enough.test(this) || hopeless || waiting.isEmpty())) {
             over = true;
             decided.accept(this);
@@ -99,6 +98,11 @@ final class Round {
         if (waiting.isEmpty()) {
             missing.complete(List.copyOf(failures.keySet()));
         }
+    }
+
+    /** Whether the round has decided. */
+    boolean isOver() {
+        return over;
     }
 
     /** Whether a majority of every set of owners agreed. */
@@ -123,11 +127,11 @@ final class Round {
                         .allMatch(failure -> failure.excludes().test(ballot));
     }
 
-    /** The answers of the owners that agreed. */
+    /** The answers of the owners that agreed. The map grows with later answers. */
+    @SuppressWarnings("unchecked") // answered() takes only answers of the expected type
     <A extends RegisterAnswer> Map<NodeId, A> answers(Class<A> type) {
-        Map<NodeId, A> answers = new LinkedHashMap<>();
-        agreed.forEach((owner, answer) -> answers.put(owner, type.cast(answer)));
-        return answers;
+        assert type == expected : type;
+        return (Map<NodeId, A>) agreed;
     }
 
     List<NodeId> acked() {
@@ -136,7 +140,7 @@ final class Round {
 
     /** The owners that have not agreed so far. */
     List<NodeId> unacked() {
-        Set<NodeId> unacked = new LinkedHashSet<>(ownerSets.owners());
+        Set<NodeId> unacked = ownerSets.owners();
         unacked.removeAll(agreed.keySet());
         return List.copyOf(unacked);
     }

@@ -5,6 +5,7 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -91,10 +92,9 @@ record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherite
     }
 
     private static WriteHistory latest(Map<VersionId, Long> known, long forgottenUpTo, boolean inherited, long fence) {
-        List<PastWrite> all = known.entrySet().stream()
-                .map(entry -> new PastWrite(entry.getKey(), entry.getValue()))
-                .sorted(LATEST_FIRST)
-                .toList();
+        List<PastWrite> all = new ArrayList<>(known.size());
+        known.forEach((id, time) -> all.add(new PastWrite(id, time)));
+        all.sort(LATEST_FIRST);
         if (all.size() <= CAPACITY) {
             return new WriteHistory(all, forgottenUpTo, inherited, fence);
         }

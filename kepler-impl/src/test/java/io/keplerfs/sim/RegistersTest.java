@@ -40,6 +40,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RegistersTest {
     private static final Duration SHORT = Duration.ofMillis(300);
@@ -92,6 +94,39 @@ class RegistersTest {
         assertThat(cluster.requests("QUERY")).isEqualTo(6);
         assertThat(cluster.requests("PREPARE")).isZero();
         assertThat(cluster.requests("ACCEPT")).isEqualTo(3);
+    }
+
+    @Test
+    void readsThatFollowEachOtherAskOnlyAMajority() {
+        cluster.put(4, 1);
+        cluster.pass(Duration.ofMillis(20));
+        for (int read = 0; read < 5; read++) {
+            cluster.read(5);
+        }
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(cluster.requests("QUERY")).isEqualTo(3 + 4 * 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aReadDoesNotWaitForAFastOwnerThatFallsSilent(int silent) {
+        cluster.put(4, 1);
+        cluster.pass(Duration.ofMillis(20));
+        cluster.read(5);
+        loseRequests(MessageKind.QUERY, id(silent));
+        var read = cluster.at(5).read(KEY, TIMEOUT);
+        cluster.pass(Duration.ofMillis(60));
+        assertThat(read).isCompletedWithValueMatching(ReadResult.Value.class::isInstance);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aReadAsksTheThirdOwnerIfTheFastOnesDisagree(int behind) {
+        cluster.read(5);
+        loseRequests(MessageKind.ACCEPT, id(behind));
+        cluster.put(4, 1);
+        assertThat(cluster.read(5).id()).isEqualTo(version(1));
+        assertThat(cluster.requests("PREPARE")).isZero();
     }
 
     @Test
