@@ -4,11 +4,14 @@ import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.loop.ClusterTime;
 import io.keplerfs.loop.Loop;
 import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +21,13 @@ final class ThreadLoop implements Loop, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ThreadLoop.class);
 
     private final ScheduledThreadPoolExecutor thread;
+
+    /** Tasks wait here, because the queue of the executor is a heap of timers behind a lock. */
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    /** Tasks that have not ended. Whoever raises it from 0 wakes the thread. */
+    private final AtomicInteger unfinished = new AtomicInteger();
+
     private final ClusterTime time;
     private final RandomGenerator random;
 
@@ -31,11 +41,33 @@ final class ThreadLoop implements Loop, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        try {
-            thread.execute(() -> run(task));
-        } catch (RejectedExecutionException closed) {
-            log.trace("a task was dropped, because the loop has ended");
+        if (!thread.isShutdown()) {
+            tasks.add(task);
+            if (unfinished.getAndIncrement() == 0) {
+                wake();
+            }
         }
+    }
+
+    /** Returns false if the loop is ending. */
+    private boolean wake() {
+        try {
+            thread.execute(this::runTasks);
+            return true;
+        } catch (RejectedExecutionException closed) {
+            return false;
+        }
+    }
+
+    /** Runs the tasks that wait now. Timers get their turn before later tasks, unless the loop is ending. */
+    private void runTasks() {
+        int left = unfinished.get();
+        do {
+            for (int i = 0; i < left; i++) {
+                run(tasks.remove());
+            }
+            left = unfinished.addAndGet(-left);
+        } while (left > 0 && !wake());
     }
 
     @Override
