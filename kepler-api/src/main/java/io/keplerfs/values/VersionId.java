@@ -1,5 +1,6 @@
 package io.keplerfs.values;
 
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -77,6 +78,7 @@ public record VersionId(UUID uuid) implements Comparable<VersionId> {
     /** 32 lower-case hexadecimal digits. */
     @Override
     public String toString() {
-        return String.format("%016x%016x", uuid.getMostSignificantBits(), uuid.getLeastSignificantBits());
+        HexFormat hex = HexFormat.of();
+        return hex.toHexDigits(uuid.getMostSignificantBits()) + hex.toHexDigits(uuid.getLeastSignificantBits());
     }
 }

@@ -1,12 +1,9 @@
 package io.keplerfs.files;
 
+import com.google.common.base.Utf8;
 import io.keplerfs.Bucket;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Piece;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,9 +73,8 @@ final class NameRules {
 
     private static int utf8Length(String what, String text) throws InvalidRequestException {
         try {
-            ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-            return bytes.remaining();
-        } catch (CharacterCodingException loneSurrogate) {
+            return Utf8.encodedLength(text);
+        } catch (IllegalArgumentException loneSurrogate) {
             throw new InvalidRequestException(
                     "the " + what + " has a lone surrogate and so no UTF-8 form", loneSurrogate);
         }

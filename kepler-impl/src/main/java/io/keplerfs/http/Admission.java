@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Stream;
 
 /**
  * Decides whether a request may be served, before its body is read. Thread-safe, and never blocks.
@@ -63,8 +62,8 @@ final class Admission {
                     : target.endpoint().permission(method).orElseThrow();
             boolean isLink = target.endpoint() == Endpoint.FILE
                     && needed == Permission.READ
-                    && Stream.of("by", SIGNATURE)
-                            .anyMatch(name -> target.query().text(name).isPresent());
+                    && (target.query().text("by").isPresent()
+                            || target.query().text(SIGNATURE).isPresent());
             return isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
         } catch (RefusedRequestException refused) {
             return CompletableFuture.completedFuture(Optional.of(refused.problem()));

@@ -228,7 +228,7 @@ final class Dispatcher {
         ListOptions options = page(query);
         exchange.then(
                 cluster.bucket(target.bucket()).conflicts().listPageAsync(options),
-                page -> ok(exchange, Json.conflicts(page)));
+                page -> exchange.answer(FileJson.conflicts(page)));
     }
 
     private void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -237,7 +237,8 @@ final class Dispatcher {
         ListOptions options =
                 page(query).withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
         options = query.text("delimiter").map(options::withDelimiter).orElse(options);
-        exchange.then(cluster.bucket(target.bucket()).listPageAsync(options), page -> ok(exchange, Json.page(page)));
+        exchange.then(
+                cluster.bucket(target.bucket()).listPageAsync(options), page -> exchange.answer(FileJson.page(page)));
     }
 
     private static ListOptions page(QueryParameters query) throws RefusedRequestException {

@@ -10,8 +10,6 @@ import static io.keplerfs.http.Permission.WRITE;
 import com.google.common.collect.ImmutableMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -61,35 +59,54 @@ enum Endpoint {
 
     private final String template;
     private final ImmutableMap<String, Permission> methods;
-    private final Pattern pattern;
+
+    /** The template up to its first placeholder, and after its last one. */
+    private final String before;
+
+    private final String after;
+    private final boolean hasBucket;
+    private final boolean hasName;
+    private final boolean nameHasSlashes;
+
+    /** The encoded values of the placeholders: of {@code {bucket}}, and of any other. Empty if there is no such placeholder. */
+    record Names(String bucket, String name) {}
 
     Endpoint(String template, Map<String, Permission> methods) {
         this.template = template;
         this.methods = ImmutableMap.copyOf(methods);
-        // A key or path can contain slashes. The group "name" holds the key, or the value of any other placeholder.
-        String regex = template.replace("{bucket}", "(?<bucket>[^/]*)")
-                .replaceAll("\\{(key|path)}", "(?<name>.*)")
-                .replaceAll("\\{\\w+}", "(?<name>[^/]*)");
-        this.pattern = Pattern.compile(regex.contains("<name>") ? regex : regex + "(?<name>)", Pattern.DOTALL);
+        int first = template.indexOf('{');
+        this.before = first < 0 ? template : template.substring(0, first);
+        this.after = first < 0 ? "" : template.substring(template.lastIndexOf('}') + 1);
+        this.hasBucket = template.contains("{bucket}");
+        this.hasName = template.replace("{bucket}", "").contains("{");
+        this.nameHasSlashes = template.endsWith("{key}") || template.endsWith("{path}");
     }
 
     /** Finds the endpoint of an encoded path. Returns {@link #NONE} for an unknown path. */
     static Endpoint of(String path) {
         for (Endpoint endpoint : values()) {
-            if (endpoint.pattern.matcher(path).matches()) {
+            if (endpoint.match(path).isPresent()) {
                 return endpoint;
             }
         }
         return NONE;
     }
 
-    /** Matches a path of this endpoint. The group {@code bucket} exists only if the template has a bucket. */
-    Matcher match(String path) {
-        Matcher matcher = pattern.matcher(path);
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(path + " is not a path of " + template);
+    /** Empty if the path is not one of this endpoint. */
+    Optional<Names> match(String path) {
+        int end = path.length() - after.length();
+        if (end < before.length() || !path.startsWith(before) || !path.endsWith(after)) {
+            return Optional.empty();
         }
-        return matcher;
+        String values = path.substring(before.length(), end);
+        int slash = values.indexOf('/');
+        if (hasBucket && hasName) {
+            return slash < 0
+                    ? Optional.empty()
+                    : Optional.of(new Names(values.substring(0, slash), values.substring(slash + 1)));
+        }
+        boolean fits = (hasBucket || hasName) ? slash < 0 || nameHasSlashes : values.isEmpty();
+        return fits ? Optional.of(hasBucket ? new Names(values, "") : new Names("", values)) : Optional.empty();
     }
 
     String template() {

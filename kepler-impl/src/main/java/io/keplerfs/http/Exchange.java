@@ -128,13 +128,18 @@ final class Exchange {
         refuse(gateway.exceptions.problem(toString(), failure));
     }
 
-    /** Continues with the result of a call, on the thread that completes it. Any failure becomes the response. */
+    /**
+     * Continues with the result of a call. Any failure becomes the response. The step runs on the event loop of the connection, so
+     * that the single loop of the node does not write the responses of all clients.
+     */
     <T> void then(CompletableFuture<T> call, Step<T> next) {
         call.whenComplete((result, failure) -> {
             if (failure != null) {
                 fail(failure);
-            } else {
+            } else if (ctx.executor().inEventLoop()) {
                 attempt(() -> next.accept(result));
+            } else {
+                connection.later(() -> attempt(() -> next.accept(result)));
             }
         });
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.http;
 
+import com.google.common.base.CharMatcher;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -167,7 +168,7 @@ final class FileDownload {
     /** The content type, or the default if it cannot be a header value. Applications that embed a node can store any text. */
     private static String contentType(FileInfo file) {
         String type = file.contentType();
-        boolean printable = !type.isBlank() && type.chars().allMatch(c -> c >= ' ' && c <= '~');
+        boolean printable = !type.isBlank() && CharMatcher.inRange(' ', '~').matchesAllOf(type);
         return printable ? type : FileInfo.DEFAULT_CONTENT_TYPE;
     }
 }

@@ -59,7 +59,7 @@ final class FileUpload {
     /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
     static Reply reply(FileInfo written, PutOptions options) {
         HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
-        Reply reply = Reply.json(status, Json.file(written));
+        Reply reply = FileJson.file(status, written);
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));
         return reply;
     }

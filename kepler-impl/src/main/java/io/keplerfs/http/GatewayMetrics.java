@@ -1,8 +1,10 @@
 package io.keplerfs.http;
 
 import io.netty.handler.codec.http.HttpMethod;
+import java.util.Map;
 import java.util.SortedMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
@@ -19,7 +21,13 @@ final class GatewayMetrics {
     final LongAdder bytesIn = new LongAdder();
     final LongAdder bytesOut = new LongAdder();
     final LongAdder evictedConnections = new LongAdder();
-    private final SortedMap<String, Totals> requests = new ConcurrentSkipListMap<>();
+    private final Map<Kind, Totals> requests = new ConcurrentHashMap<>();
+
+    private record Kind(Endpoint endpoint, String verb, String outcome) {
+        String labels() {
+            return "route=\"" + endpoint.template() + "\",method=\"" + verb + "\",status=\"" + outcome + "\"";
+        }
+    }
 
     /** Number and total time of all requests with the same labels. */
     static final class Totals {
@@ -30,14 +38,15 @@ final class GatewayMetrics {
     /** @param outcome status code, or {@link #ABORTED} */
     void requestEnded(Endpoint endpoint, HttpMethod method, String outcome, long nanos) {
         String verb = endpoint.supports(method.name()) ? method.name() : "other";
-        String labels = "route=\"" + endpoint.template() + "\",method=\"" + verb + "\",status=\"" + outcome + "\"";
-        Totals totals = requests.computeIfAbsent(labels, first -> new Totals());
+        Totals totals = requests.computeIfAbsent(new Kind(endpoint, verb, outcome), first -> new Totals());
         totals.count.increment();
         totals.nanos.add(nanos);
     }
 
     /** Passes the totals of each kind of request to the consumer, with their labels in the Prometheus format. */
     void forEachKind(BiConsumer<String, Totals> consumer) {
-        requests.forEach(consumer);
+        SortedMap<String, Totals> byLabels = new TreeMap<>();
+        requests.forEach((kind, totals) -> byLabels.put(kind.labels(), totals));
+        byLabels.forEach(consumer);
     }
 }

@@ -27,7 +27,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -187,12 +186,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             begun.refuse(malformed.problem());
             return;
         }
-        begun.attempt(() -> {
-            CompletableFuture<Optional<Problem>> checked = gateway.admission.check(begun);
-            begun.then(
-                    checked.isDone() ? checked : checked.thenApplyAsync(same -> same, ctx.executor()),
-                    refusal -> beginBody(begun, refusal));
-        });
+        begun.attempt(() -> begun.then(gateway.admission.check(begun), refusal -> beginBody(begun, refusal)));
     }
 
     private void beginBody(Exchange begun, Optional<Problem> refusal) {

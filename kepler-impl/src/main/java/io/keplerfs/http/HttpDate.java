@@ -1,5 +1,6 @@
 package io.keplerfs.http;
 
+import io.netty.handler.codec.DateFormatter;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -7,6 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoField;
+import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -27,7 +29,7 @@ final class HttpDate {
     private HttpDate() {}
 
     static String format(Instant instant) {
-        return FIXED.format(instant.atOffset(ZoneOffset.UTC));
+        return DateFormatter.format(Date.from(instant));
     }
 
     /** Parses a date. Returns empty if it is malformed, and the header is then ignored (section 13.1.3). */

@@ -5,10 +5,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
-import io.keplerfs.Conflict;
-import io.keplerfs.ConflictPage;
-import io.keplerfs.FileInfo;
-import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.Receipt;
@@ -17,10 +13,9 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.VersionId;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -29,30 +24,23 @@ import java.util.function.Function;
 
 /** Converts values of the API to the JSON of docs/http.md. */
 final class Json {
-    private static final DateTimeFormatter MILLIS = DateTimeFormatter.ofPattern(
-                    "uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
-            .withZone(ZoneOffset.UTC);
 
     private Json() {}
 
-    /** Formats a time as ISO-8601 in UTC with three decimals. */
+    /** Formats a time as ISO-8601 in UTC with three decimals. A formatter is too slow for listings. */
     static String time(Instant instant) {
-        return MILLIS.format(instant);
+        LocalDateTime at = LocalDateTime.ofEpochSecond(instant.getEpochSecond(), instant.getNano(), ZoneOffset.UTC);
+        int millis = at.getNano() / 1_000_000;
+        StringBuilder text = new StringBuilder(24).append(at.toLocalDate());
+        appendTwoDigits(text.append('T'), at.getHour());
+        appendTwoDigits(text.append(':'), at.getMinute());
+        appendTwoDigits(text.append(':'), at.getSecond());
+        appendTwoDigits(text.append('.').append(millis / 100), millis % 100);
+        return text.append('Z').toString();
     }
 
-    static JsonObject file(FileInfo file) {
-        JsonObject json = new JsonObject();
-        json.addProperty("bucket", file.bucket());
-        json.addProperty("key", file.key());
-        json.addProperty("sizeBytes", file.sizeBytes());
-        json.addProperty("version", file.version().toString());
-        json.addProperty("contentType", file.contentType());
-        JsonObject metadata = new JsonObject();
-        file.metadata().forEach(metadata::addProperty);
-        json.add("metadata", metadata);
-        json.addProperty("modifiedAt", time(file.modifiedAt()));
-        file.receipt().ifPresent(receipt -> json.add("receipt", receipt(receipt)));
-        return json;
+    private static void appendTwoDigits(StringBuilder text, int number) {
+        text.append((char) ('0' + number / 10)).append((char) ('0' + number % 10));
     }
 
     static JsonObject receipt(Receipt receipt) {
@@ -67,31 +55,6 @@ final class Json {
     static JsonArray ids(Collection<NodeId> ids) {
         JsonArray json = new JsonArray();
         ids.forEach(id -> json.add(id.toString()));
-        return json;
-    }
-
-    static JsonObject page(ListPage page) {
-        JsonObject json = new JsonObject();
-        json.add("files", array(page.files(), Json::file));
-        JsonArray prefixes = new JsonArray();
-        page.commonPrefixes().forEach(prefixes::add);
-        json.add("commonPrefixes", prefixes);
-        page.next().ifPresent(next -> json.addProperty("next", next));
-        return json;
-    }
-
-    static JsonObject conflicts(ConflictPage page) {
-        JsonObject json = new JsonObject();
-        json.add("conflicts", array(page.conflicts(), Json::conflict));
-        page.next().ifPresent(next -> json.addProperty("next", next));
-        return json;
-    }
-
-    private static JsonObject conflict(Conflict conflict) {
-        JsonObject json = new JsonObject();
-        json.add("loser", file(conflict.loser()));
-        json.addProperty("winner", conflict.winner().orElse(VersionId.NONE).toString());
-        json.addProperty("detectedAt", time(conflict.detectedAt()));
         return json;
     }
 

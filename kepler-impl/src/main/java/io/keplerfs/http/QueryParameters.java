@@ -35,6 +35,9 @@ record QueryParameters(Map<String, String> parameters) {
 
     /** Refuses all parameters with other names. */
     void allowOnly(String... names) throws RefusedRequestException {
+        if (parameters.isEmpty()) {
+            return;
+        }
         Set<String> unknown = new TreeSet<>(parameters.keySet());
         Arrays.asList(names).forEach(unknown::remove);
         if (!unknown.isEmpty()) {

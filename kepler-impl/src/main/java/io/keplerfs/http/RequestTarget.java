@@ -4,7 +4,6 @@ import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -55,9 +54,9 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
         }
         // Health probes and metrics scrapers add parameters of their own.
         QueryParameters query = QueryParameters.parse(path.startsWith("/v1/") ? query(target) : "");
-        Matcher names = endpoint.match(path);
-        String bucket = endpoint.template().contains("{bucket}") ? bucket(decode("bucket", names.group("bucket"))) : "";
-        String name = decode(KEY, names.group("name"));
+        Endpoint.Names names = endpoint.match(path).orElseThrow();
+        String bucket = endpoint.template().contains("{bucket}") ? bucket(decode("bucket", names.bucket())) : "";
+        String name = decode(KEY, names.name());
         if (!endpoint.template().contains("{key}")) {
             return new RequestTarget(endpoint, bucket, name, query);
         }

@@ -1,5 +1,6 @@
 package io.keplerfs.wire;
 
+import com.google.common.base.CharMatcher;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -51,6 +52,9 @@ public enum PercentEncoding {
      * @param encoded each character is one byte, as it came over the network
      */
     public static String decode(String encoded) {
+        if (encoded.indexOf('%') < 0 && CharMatcher.ascii().matchesAllOf(encoded)) {
+            return encoded;
+        }
         ByteBuffer utf8 = ByteBuffer.allocate(encoded.length());
         for (int i = 0; i < encoded.length(); i++) {
             if (encoded.charAt(i) == '%') {

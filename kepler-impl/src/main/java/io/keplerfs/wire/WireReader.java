@@ -1,5 +1,6 @@
 package io.keplerfs.wire;
 
+import com.google.common.base.Utf8;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
@@ -7,7 +8,6 @@ import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -77,15 +77,11 @@ public final class WireReader {
     }
 
     public String text() {
-        int length = uint();
-        need(length);
-        ByteBuffer encoded = bytes.slice(bytes.position(), length);
-        bytes.position(bytes.position() + length);
-        try {
-            return StandardCharsets.UTF_8.newDecoder().decode(encoded).toString();
-        } catch (CharacterCodingException notUtf8) {
-            throw new MalformedMessageException("text of " + length + " bytes is not UTF-8");
+        byte[] encoded = bytes();
+        if (!Utf8.isWellFormed(encoded)) {
+            throw new MalformedMessageException("text of " + encoded.length + " bytes is not UTF-8");
         }
+        return new String(encoded, StandardCharsets.UTF_8);
     }
 
     public UUID uuid() {

@@ -140,9 +140,11 @@ public final class WireWriter {
         return ByteBuffer.wrap(bytes, 0, size);
     }
 
+    /** Leaves room after a large value, so that the few bytes that follow it cause no further copy. */
     private void room(int more) {
         if (more > bytes.length - size) {
-            bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(size, more), Math.multiplyExact(bytes.length, 2)));
+            bytes = Arrays.copyOf(
+                    bytes, Math.max(Math.addExact(size + FIRST_SIZE, more), Math.multiplyExact(bytes.length, 2)));
         }
     }
 }
