@@ -343,6 +343,9 @@ public interface Store extends AutoCloseable {
         /** Number of tasks, due or not. */
         long queued();
 
+        /** The nodes for which there are tasks, due or not. One lookup for each. */
+        Set<NodeId> queuedTargets();
+
         /** Whether there is a task of this kind, due or not. One lookup. */
         boolean isQueued(String kind);
 

@@ -60,11 +60,14 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
 
     /** Number and total size of the live chunks. */
     Store.Usage usage(long freeBytes) {
-        return sql.first(
-                        "SELECT count(*), coalesce(sum(size), 0) FROM chunks WHERE state = ?",
-                        row -> new Store.Usage(row.int64(1), row.int64(2), freeBytes),
-                        State.LIVE)
-                .orElseThrow();
+        return new Store.Usage(
+                sql.number("SELECT chunks FROM chunk_totals"), sql.number("SELECT bytes FROM chunk_totals"), freeBytes);
+    }
+
+    /** Counts all live chunks again. Only damaged rows make that necessary. */
+    int recount() {
+        return sql.update("UPDATE chunk_totals SET (chunks, bytes) ="
+                + " (SELECT count(*), coalesce(sum(size), 0) FROM chunks WHERE state = 'LIVE')");
     }
 
     void putLive(ChunkId id, int sizeBytes, PieceChecksums checksums, long nowMillis) {

@@ -429,6 +429,7 @@ final class Chunks {
             different += compareWithFiles(slice);
         }
         damaged.recount(wallMillis.getAsLong());
+        metadata.writeNow(transaction -> transaction.writable().chunks().recount());
         countLiveChunks();
         return different;
     }

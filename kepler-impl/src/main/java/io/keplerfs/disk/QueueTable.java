@@ -5,6 +5,7 @@ import io.keplerfs.values.Backlog;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import java.sql.SQLException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,12 +34,10 @@ record QueueTable(SqlConnection sql) {
             SELECT count(*) FROM (SELECT 1 FROM replication_queue
               WHERE target_node_id = ? AND priority IN ('ONE_COPY_LEFT', 'UNDER_REPLICATED', 'MOVE', 'OTHER') LIMIT ?)""";
 
-    /** Finds the targets one by one in the index, however many tasks each has. */
-    private static final String FIRST_TARGET =
-            "SELECT target_node_id FROM replication_queue ORDER BY target_node_id LIMIT 1";
-
+    /** Finds the targets one by one in the index, however many tasks each has. A damaged id must not hide the others. */
     private static final String NEXT_TARGET = """
-            SELECT target_node_id FROM replication_queue WHERE target_node_id > ? ORDER BY target_node_id LIMIT 1""";
+            SELECT target_node_id FROM replication_queue
+            WHERE target_node_id > ? AND length(target_node_id) = 16 ORDER BY target_node_id LIMIT 1""";
 
     private static final String REMOVE_FOR = """
             DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN
@@ -88,14 +87,21 @@ record QueueTable(SqlConnection sql) {
         return copies;
     }
 
-    int removeAllBut(Set<NodeId> targets, int limit) {
-        int removed = 0;
-        Optional<NodeId> target = sql.first(FIRST_TARGET, row -> row.node(1));
-        while (target.isPresent() && removed < limit) {
-            if (!targets.contains(target.get())) {
-                removed += sql.update(REMOVE_FOR, target.get(), limit - removed);
-            }
+    Set<NodeId> targets() {
+        Set<NodeId> targets = new LinkedHashSet<>();
+        Optional<NodeId> target = sql.first(NEXT_TARGET, row -> row.node(1), new byte[0]);
+        while (target.isPresent() && targets.add(target.get())) {
             target = sql.first(NEXT_TARGET, row -> row.node(1), target.get());
+        }
+        return targets;
+    }
+
+    int removeAllBut(Set<NodeId> kept, int limit) {
+        int removed = 0;
+        for (NodeId target : targets()) {
+            if (!kept.contains(target)) {
+                removed += sql.update(REMOVE_FOR, target, limit - removed);
+            }
         }
         return removed;
     }

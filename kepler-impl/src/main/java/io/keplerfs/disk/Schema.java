@@ -12,6 +12,7 @@ import java.util.List;
  * <pre>
  * chunks             what is in chunks/, trash/ and quarantine/; crc is drawn at {@link PieceChecksums};
  *                    unreferenced_since = 0 for a chunk with a live reference
+ * chunk_totals       one row with number and size of the LIVE chunks, kept by triggers
  * chunk_refs         which upload needs which chunk, whether its bytes are here or not: a set, never a counter;
  *                    since = when the state was recorded
  * files              the registers; key sorts by its UTF-8 bytes (SQLite compares TEXT with memcmp);
@@ -201,6 +202,28 @@ final class Schema {
     /** The owners of their chunks find the uploads that were in this table, by the age of their references. */
     private static final List<String> NO_UPLOADS = List.of("DROP TABLE uploads");
 
+    /** Keeps number and size of the live chunks, so that a start need not count them. */
+    private static final List<String> CHUNK_TOTALS = List.of(
+            "CREATE TABLE chunk_totals(chunks INTEGER NOT NULL, bytes INTEGER NOT NULL)",
+            "INSERT INTO chunk_totals SELECT count(*), coalesce(sum(size), 0) FROM chunks WHERE state = 'LIVE'",
+            // INSERT OR REPLACE runs no trigger for the row that it replaces.
+            """
+            CREATE TRIGGER chunk_added BEFORE INSERT ON chunks BEGIN
+              UPDATE chunk_totals SET (chunks, bytes) = (
+                SELECT chunk_totals.chunks + (new.state = 'LIVE') - count(*),
+                  bytes + (new.state = 'LIVE') * new.size - coalesce(sum(size), 0)
+                FROM chunks WHERE id = new.id AND state = 'LIVE');
+            END""",
+            """
+            CREATE TRIGGER chunk_changed AFTER UPDATE OF state, size ON chunks BEGIN
+              UPDATE chunk_totals SET chunks = chunks + (new.state = 'LIVE') - (old.state = 'LIVE'),
+                bytes = bytes + (new.state = 'LIVE') * new.size - (old.state = 'LIVE') * old.size;
+            END""",
+            """
+            CREATE TRIGGER chunk_removed AFTER DELETE ON chunks WHEN old.state = 'LIVE' BEGIN
+              UPDATE chunk_totals SET chunks = chunks - 1, bytes = bytes - old.size;
+            END""");
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -214,7 +237,8 @@ final class Schema {
             LIVE_REFERENCES,
             CHECKSUMS,
             PENDING_CHECKSUMS,
-            NO_UPLOADS);
+            NO_UPLOADS,
+            CHUNK_TOTALS);
 
     private Schema() {}
 

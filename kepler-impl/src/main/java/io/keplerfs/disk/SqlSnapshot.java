@@ -158,6 +158,11 @@ class SqlSnapshot implements Store.Snapshot {
     }
 
     @Override
+    public final Set<NodeId> queuedTargets() {
+        return tables().queue().targets();
+    }
+
+    @Override
     public final long queued() {
         return tables().queue().size();
     }

@@ -62,14 +62,6 @@ public final class AsyncSemaphore {
         return waiting.size();
     }
 
-    synchronized boolean tryAcquire() {
-        if (available == 0) {
-            return false;
-        }
-        available--;
-        return true;
-    }
-
     void release() {
         while (true) {
             CompletableFuture<@Nullable Void> next;

@@ -232,6 +232,11 @@ class MemorySnapshot implements Store.Snapshot {
     }
 
     @Override
+    public final Set<NodeId> queuedTargets() {
+        return tables().queue.targets();
+    }
+
+    @Override
     public final long queued() {
         return tables().queue.size();
     }

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the tasks of the replication queue, and finds those that are due. Only put and remove may change it. */
@@ -64,5 +66,9 @@ final class QueueIndex extends ForwardingNavigableMap<TaskId, QueueRow> {
                         .takeWhile(task -> task.nextAttemptMillis() <= nowMillis)
                         .limit(limit)
                         .toList();
+    }
+
+    Set<NodeId> targets() {
+        return lines.keySet().stream().map(Line::target).collect(Collectors.toSet());
     }
 }

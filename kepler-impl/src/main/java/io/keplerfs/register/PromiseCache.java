@@ -67,8 +67,4 @@ final class PromiseCache {
         bytes -= entry == null ? 0 : entry.bytes();
         return entry;
     }
-
-    int size() {
-        return entries.size();
-    }
 }

@@ -94,11 +94,6 @@ sealed interface RegisterRequest {
             }
         }
 
-        /** The highest ballot in the request. */
-        Ballot highest() {
-            return next.isZero() ? ballot : next;
-        }
-
         @Override
         public MessageKind kind() {
             return MessageKind.ACCEPT;

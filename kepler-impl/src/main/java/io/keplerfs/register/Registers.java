@@ -257,18 +257,6 @@ public final class Registers {
         return onLoop(() -> new Listing(acceptors, task, after).start());
     }
 
-    /** Lists one page of keys without a delimiter. */
-    public CompletableFuture<ListResult> list(
-            String bucket,
-            int shardCount,
-            String prefix,
-            String after,
-            int limit,
-            boolean withPayload,
-            Duration timeout) {
-        return list(bucket, shardCount, prefix, after, "", limit, withPayload, timeout);
-    }
-
     private RegisterWrite propose(RegisterWrite.Task task) {
         return new RegisterWrite(acceptors, clock, promiseCache, plantedBug, task);
     }

@@ -163,9 +163,11 @@ public final class RepairControlServer {
             return;
         }
         readingSpace = true;
+        long began = loop.nanoTime();
         loop.when(store.read(Store.Snapshot::space), (read, failure) -> {
             readingSpace = false;
-            spaceReadNanos = loop.nanoTime();
+            // The sum reads an index of all garbage. However much that is, it gets a hundredth of the time.
+            spaceReadNanos = loop.nanoTime() + Math.max(0, 100 * (loop.nanoTime() - began) - SPACE_NANOS);
             if (read != null) {
                 space = read;
             }

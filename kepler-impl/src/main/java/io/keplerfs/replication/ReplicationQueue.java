@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -132,10 +133,12 @@ public final class ReplicationQueue {
         CompletableFuture<Void> handle(QueueRow task);
     }
 
-    private record Counts(long queued, long copies) {
+    private record Counts(long queued, long copies, Set<NodeId> targets) {
         static Counts at(Store.Snapshot tables, Set<NodeId> reachable) {
             long queued = tables.queued();
-            return new Counts(queued, queued < LONG_QUEUE ? 0 : tables.copiesQueued(reachable, LONG_QUEUE));
+            Set<NodeId> targets = new TreeSet<>(tables.queuedTargets());
+            targets.retainAll(reachable);
+            return new Counts(queued, queued < LONG_QUEUE ? 0 : tables.copiesQueued(targets, LONG_QUEUE), targets);
         }
     }
 
@@ -329,9 +332,7 @@ public final class ReplicationQueue {
                 waiting = counts.queued();
                 isLong = counts.copies() >= LONG_QUEUE;
                 updateBacklog();
-            }
-            if (waiting > 0) {
-                reachable().forEach(this::serve);
+                counts.targets().forEach(this::serve);
             }
         });
     }
@@ -365,7 +366,7 @@ public final class ReplicationQueue {
     }
 
     private Set<NodeId> reachable() {
-        Set<NodeId> reachable = new LinkedHashSet<>(served());
+        Set<NodeId> reachable = served();
         reachable.removeIf(target -> !rpc.reachable(target));
         return reachable;
     }

@@ -49,12 +49,7 @@ public final class ClusterFounding {
             Supplier<List<Membership.Seed>> known,
             int expectedNodes,
             Duration foundAfter,
-            Optional<String> obstacle) {
-        public Rules(
-                List<String> seeds, Supplier<List<Membership.Seed>> known, int expectedNodes, Duration foundAfter) {
-            this(seeds, known, expectedNodes, foundAfter, Optional.empty());
-        }
-    }
+            Optional<String> obstacle) {}
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
@@ -83,18 +78,7 @@ public final class ClusterFounding {
     /** @param cardChanged runs when the result of {@link #card} changes. Must not block */
     public ClusterFounding(
             Loop loop, Store store, Views views, ViewMember self, int replication, Rules rules, Runnable cardChanged) {
-        this(loop, store, views, self, replication, rules, cardChanged, PlantedViewBug.NONE);
-    }
 
-    ClusterFounding(
-            Loop loop,
-            Store store,
-            Views views,
-            ViewMember self,
-            int replication,
-            Rules rules,
-            Runnable cardChanged,
-            PlantedViewBug plantedBug) {
         this.loop = loop;
         this.store = store;
         this.views = views;
@@ -102,7 +86,7 @@ public final class ClusterFounding {
         this.replication = replication;
         this.rules = rules;
         this.cardChanged = cardChanged;
-        this.vote = new FoundingVote(loop, self.id(), plantedBug);
+        this.vote = new FoundingVote(loop, self.id(), views.plantedBug());
     }
 
     /** Starts to found or to look for a cluster. Call it on the loop, once, after {@link Views#load}. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -122,41 +123,31 @@ final class FormerClusters {
             more.add(new FormerCluster(end, loop.time().millis(), 0));
         }
         // Stored first. From then on no other owner reads the registers here, because some are missing.
-        loop.when(store.write(tables -> store(tables, more)), (stored, failure) -> {
-            if (failure != null) {
-                retry(failure, () -> leave(end, enter, entered));
-            } else {
-                clusters = List.copyOf(more);
-                moveRegisters(end, FormerClusterRows.Progress.NONE, () -> enter(enter, entered));
-            }
-        });
-    }
-
-    private void enter(Consumer<Store.Transaction> enter, Runnable entered) {
-        loop.when(store.write(tables -> enter(tables, enter)), (stored, failure) -> {
-            if (failure != null) {
-                retry(failure, () -> enter(enter, entered));
-            } else {
-                entered.run();
-            }
+        write(tables -> store(tables, more), stored -> {
+            clusters = List.copyOf(more);
+            moveRegisters(
+                    end,
+                    FormerClusterRows.Progress.NONE,
+                    () -> write(tables -> enter(tables, enter), done -> entered.run()));
         });
     }
 
     private void moveRegisters(Ownership end, FormerClusterRows.Progress from, Runnable done) {
-        loop.when(store.write(tables -> FormerClusterRows.moveSome(tables, self, end, from)), (next, failure) -> {
-            if (next == null) {
-                retry(failure, () -> moveRegisters(end, FormerClusterRows.Progress.NONE, done));
-            } else if (next.isPresent()) {
-                moveRegisters(end, next.get(), done);
-            } else {
-                done.run();
-            }
-        });
+        write(
+                tables -> FormerClusterRows.moveSome(tables, self, end, from),
+                next -> next.ifPresentOrElse(progress -> moveRegisters(end, progress, done), done));
     }
 
-    private void retry(@Nullable Throwable failure, Runnable step) {
-        log.warn("this node cannot move to another cluster yet. Check its disk: {}", String.valueOf(failure));
-        loop.schedule(RETRY, step);
+    /** Repeats the transaction until it is durable. */
+    private <T> void write(Function<Store.Transaction, T> transaction, Consumer<T> then) {
+        loop.when(store.write(transaction), (result, failure) -> {
+            if (result == null) {
+                log.warn("this node cannot move to another cluster yet. Check its disk: {}", String.valueOf(failure));
+                loop.schedule(RETRY, () -> write(transaction, then));
+            } else {
+                then.accept(result);
+            }
+        });
     }
 
     private static boolean enter(Store.Transaction tables, Consumer<Store.Transaction> enter) {

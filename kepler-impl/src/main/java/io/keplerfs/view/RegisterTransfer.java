@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * pull:    u8 kind | long stage | bool has cursor | [ register cursor ]
- * answer:  u8 status (0 rows follow, 1 not in that stage) | list of rows | bool more | [ register cursor ]
+ * answer:  bool in another stage | if not: list of rows | bool more | [ register cursor ]
  * row:     register | ballot promised | ballot accepted | bytes value | bytes memory
  * </pre>
  */
@@ -59,15 +59,12 @@ public final class RegisterTransfer {
     /** By then anti-entropy has brought the registers to all new owners, and no rebuild misses the copy of a former one. */
     private static final Duration KEEP_FORMER_ROWS = Duration.ofMinutes(30);
 
-    private static final int ROWS_FOLLOW = 0;
-    private static final int OTHER_STAGE = 1;
     private static final Logger log = LoggerFactory.getLogger(RegisterTransfer.class);
 
     private final Loop loop;
     private final Rpc rpc;
     private final Store store;
     private final Views views;
-    private final PlantedViewBug plantedBug;
 
     private long stage;
     /** The partitions that change in this stage and that this node will own. */
@@ -81,11 +78,7 @@ public final class RegisterTransfer {
     private volatile long lastPageNanos;
 
     public RegisterTransfer(Loop loop, Rpc rpc, Store store, Views views) {
-        this(loop, rpc, store, views, PlantedViewBug.NONE);
-    }
 
-    RegisterTransfer(Loop loop, Rpc rpc, Store store, Views views, PlantedViewBug plantedBug) {
-        this.plantedBug = plantedBug;
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
@@ -198,65 +191,52 @@ public final class RegisterTransfer {
     }
 
     private boolean hasMergedEnoughOf(List<NodeId> oldOwners) {
-        return plantedBug == PlantedViewBug.MERGES_FROM_ONE
+        return views.plantedBug() == PlantedViewBug.MERGES_FROM_ONE
                 ? oldOwners.stream().anyMatch(merged::contains)
                 : Ownership.isMajority(oldOwners, merged::contains);
     }
 
     private void pull(NodeId old, long forStage) {
-        RegisterKey cursor = cursors.get(old);
-        WireWriter request = new WireWriter()
-                .u8(MessageKind.SYNC_PULL.code())
-                .int64(forStage)
-                .bool(cursor != null);
-        if (cursor != null) {
-            request.register(cursor);
-        }
-        loop.when(rpc.call(old, Lane.CONTROL, Message.of(request.toBuffer()), PULL_TIMEOUT), (answer, failure) -> {
+        WireWriter request = new WireWriter().u8(MessageKind.SYNC_PULL.code()).int64(forStage);
+        writeCursor(request, Optional.ofNullable(cursors.get(old)));
+        CompletableFuture<Optional<ShardPage>> answer = rpc.call(
+                        old, Lane.CONTROL, Message.of(request.toBuffer()), PULL_TIMEOUT)
+                .thenApply(message -> readPage(new WireReader(message.head())));
+        loop.when(answer, (page, failure) -> {
             if (forStage != stage) {
                 return;
             }
-            if (answer == null) {
-                pulling.remove(old);
-            } else {
-                takeOrAskAgain(old, forStage, new WireReader(answer.head()));
+            if (page != null && page.isPresent()) {
+                take(old, forStage, page.get());
+                return;
+            }
+            pulling.remove(old);
+            if (page != null) {
+                views.gossip().exchange(old);
+            } else if (failure instanceof MalformedMessageException) {
+                log.warn("node {} sent registers that cannot be read: {}", old, failure.getMessage());
             }
         });
     }
 
-    private void takeOrAskAgain(NodeId old, long forStage, WireReader answer) {
-        try {
-            take(old, forStage, answer);
-        } catch (MalformedMessageException malformed) {
-            log.warn("node {} sent registers that cannot be read: {}", old, malformed.getMessage());
-            pulling.remove(old);
-        }
-    }
-
-    private void take(NodeId old, long forStage, WireReader answer) {
-        if (answer.u8() == OTHER_STAGE) {
-            pulling.remove(old);
-            views.gossip().exchange(old);
-            return;
-        }
+    private void take(NodeId old, long forStage, ShardPage page) {
         lastPageNanos = loop.nanoTime();
-        List<RegisterRow> rows = answer.list(RegisterTransfer::readRow);
-        RegisterKey next = answer.bool() ? answer.register() : null;
         // A late page must not bring back a file that was deleted and forgotten since.
-        loop.when(store.write(tables -> views.isIn(forStage, tables) && merge(tables, rows)), (done, failure) -> {
-            if (forStage != stage) {
-                return;
-            }
-            if (!Boolean.TRUE.equals(done)) {
-                pulling.remove(old);
-            } else if (next != null) {
-                cursors.put(old, next);
-                pull(old, forStage);
-            } else {
-                merged.add(old);
-                advance();
-            }
-        });
+        loop.when(
+                store.write(tables -> views.isIn(forStage, tables) && merge(tables, page.rows())), (done, failure) -> {
+                    if (forStage != stage) {
+                        return;
+                    }
+                    if (!Boolean.TRUE.equals(done)) {
+                        pulling.remove(old);
+                    } else if (page.next().isPresent()) {
+                        cursors.put(old, page.next().get());
+                        pull(old, forStage);
+                    } else {
+                        merged.add(old);
+                        advance();
+                    }
+                });
     }
 
     @SuppressWarnings("ReferenceEquality") // the row itself comes back when there is nothing to learn
@@ -273,7 +253,7 @@ public final class RegisterTransfer {
 
     private void answerPull(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder) {
         long asked = head.int64();
-        RegisterKey cursor = head.bool() ? head.register() : null;
+        RegisterKey cursor = readCursor(head).orElse(null);
         awaitStage(asked, loop.nanoTime() + RETRY.toNanos(), () -> answerPull(from, asked, cursor, responder));
     }
 
@@ -288,10 +268,11 @@ public final class RegisterTransfer {
 
     private void answerPull(NodeId from, long asked, @Nullable RegisterKey cursor, Transport.Responder responder) {
         Ownership ownership = views.known().orElse(null);
-        boolean tooEarly =
-                plantedBug == PlantedViewBug.SERVES_BEFORE_ENTERING && ownership != null && ownership.stage() < asked;
+        boolean tooEarly = views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
+                && ownership != null
+                && ownership.stage() < asked;
         if (ownership == null || (ownership.stage() != asked && !tooEarly)) {
-            responder.respond(Message.of(new WireWriter().u8(OTHER_STAGE).toBuffer()));
+            responder.respond(Message.of(new WireWriter().bool(true).toBuffer()));
 
             return;
         }
@@ -309,21 +290,30 @@ public final class RegisterTransfer {
 
     private WireWriter page(Store.Snapshot tables, Ownership ownership, NodeId newOwner, @Nullable RegisterKey cursor) {
         if (!views.isIn(ownership.stage(), tables)) {
-            return new WireWriter().u8(OTHER_STAGE);
+            return new WireWriter().bool(true);
         }
         Ring before = ownership.current().ring();
         ShardPage page = ShardPage.read(
                 tables,
                 cursor,
                 before,
-                partition -> plantedBug == PlantedViewBug.SERVES_BEFORE_ENTERING
+                partition -> views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
                         || (before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition)));
-        WireWriter out = new WireWriter()
-                .u8(ROWS_FOLLOW)
-                .list(page.rows(), RegisterTransfer::writeRow)
-                .bool(page.next().isPresent());
-        page.next().ifPresent(out::register);
-        return out;
+        return writeCursor(new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow), page.next());
+    }
+
+    private static Optional<ShardPage> readPage(WireReader in) {
+        return in.bool()
+                ? Optional.empty()
+                : Optional.of(new ShardPage(in.list(RegisterTransfer::readRow), readCursor(in)));
+    }
+
+    private static WireWriter writeCursor(WireWriter out, Optional<RegisterKey> cursor) {
+        return cursor.isEmpty() ? out.bool(false) : out.bool(true).register(cursor.get());
+    }
+
+    private static Optional<RegisterKey> readCursor(WireReader in) {
+        return in.bool() ? Optional.of(in.register()) : Optional.empty();
     }
 
     static void writeRow(WireWriter out, RegisterRow row) {

@@ -11,6 +11,7 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node tells its news to the <em>announcer</em>, the oldest member that it can reach. The announcer tells each new stage
  * to all members. It decides nothing, so nodes may disagree about who it is. In case news was lost, each node also compares
- * with one random member every second. The views themselves travel only to nodes that lack them.
+ * with one other member every second. The views themselves travel only to nodes that lack them.
  *
  * <pre>
  * request:  u8 kind | offer
@@ -95,14 +96,20 @@ final class ViewGossip {
         });
     }
 
-    /** Starts to compare with random members. */
+    /**
+     * Compares with the member that comes 1, 2, 4, 8 or more places after this node. News then spread about as fast as between
+     * random members, and an idle node of a large cluster keeps few connections open.
+     */
     void start() {
         List<NodeId> others = views.known().stream()
                 .flatMap(known -> known.allMembers().stream())
                 .filter(node -> !node.equals(rpc.self()) && rpc.reachable(node))
+                .sorted()
                 .toList();
         if (!others.isEmpty()) {
-            exchange(others.get(loop.random().nextInt(others.size())));
+            int next = -Collections.binarySearch(others, rpc.self()) - 1;
+            int places = 1 << loop.random().nextInt(Integer.SIZE - Integer.numberOfLeadingZeros(others.size()));
+            exchange(others.get((next + places - 1) % others.size()));
         }
         loop.schedule(COMPARE_EVERY, this::start);
     }

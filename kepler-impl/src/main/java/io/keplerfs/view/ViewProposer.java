@@ -6,7 +6,6 @@ import io.keplerfs.loop.Loop;
 import io.keplerfs.monitor.Eviction;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.MemberInfo;
@@ -68,7 +67,6 @@ public final class ViewProposer {
     private final Supplier<List<MemberInfo>> membership;
     private final DeathTimes deaths = new DeathTimes();
     private final NextView rules;
-    private final PlantedViewBug plantedBug;
 
     private record PendingEdit(ViewEdit edit, CompletableFuture<View> done, long deadlineNanos) {}
 
@@ -87,24 +85,13 @@ public final class ViewProposer {
             Registers registers,
             Supplier<List<MemberInfo>> membership,
             ViewPolicy policy) {
-        this(loop, rpc, views, registers, membership, policy, PlantedViewBug.NONE);
-    }
 
-    ViewProposer(
-            Loop loop,
-            Rpc rpc,
-            Views views,
-            Registers registers,
-            Supplier<List<MemberInfo>> membership,
-            ViewPolicy policy,
-            PlantedViewBug plantedBug) {
         this.loop = loop;
         this.self = rpc.self();
         this.views = views;
         this.registers = registers;
         this.membership = membership;
-        this.rules = new NextView(deaths, policy, plantedBug);
-        this.plantedBug = plantedBug;
+        this.rules = new NextView(deaths, policy, views.plantedBug());
     }
 
     /** Starts to look at the membership. Call it on the loop, once. */
@@ -209,7 +196,7 @@ public final class ViewProposer {
             log.info("proposing {}", proposal);
         }
         lastProposal = proposal;
-        if (plantedBug == PlantedViewBug.MINORITY_DECIDES) {
+        if (views.plantedBug() == PlantedViewBug.MINORITY_DECIDES) {
             deciding = false;
             adopt(current, proposal);
             return;
@@ -233,17 +220,13 @@ public final class ViewProposer {
 
     private void decided(View before, @Nullable ChangeResult result) {
         if (result instanceof ChangeResult.Done done) {
-            adopt(before, viewIn(done.value()));
+            adopt(before, View.fromBytes(done.value().payload()));
         } else if (result instanceof ChangeResult.Refused refused) {
             // The proposal of another node was decided, so that is the next view.
-            adopt(before, viewIn(refused.current()));
+            adopt(before, View.fromBytes(refused.current().payload()));
         } else {
             log.debug("no decision yet: {}", result);
         }
-    }
-
-    private static View viewIn(RegisterValue value) {
-        return View.fromBytes(value.payload());
     }
 
     private void adopt(View before, View decided) {

@@ -87,6 +87,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         gossip.start();
     }
 
+    /** The bug that a test has planted in this package. */
+    PlantedViewBug plantedBug() {
+        return plantedBug;
+    }
+
     /** Exchanges knowledge with other nodes. */
     ViewGossip gossip() {
         return gossip;

@@ -158,4 +158,24 @@ class SchemaStepsTest {
                             new Backlog(Priority.UNDER_REPLICATED, 2, 1, 8 << 20));
         }
     }
+
+    @Test
+    void theTotalsOfChunksBeginWithThoseOfAnEarlierReleaseAndFollowEveryChange() throws Exception {
+        try (SqlConnection sql = new SqlConnection(
+                DriverManager.getConnection("jdbc:sqlite:" + directoryOf(5).resolve("meta.db")))) {
+            Schema.bringUpToDate(sql);
+            String put =
+                    "INSERT OR REPLACE INTO chunks(id, size, state, created_at, verified_at, crc) VALUES (x'01', 7, 'LIVE', 1, 1, x'')";
+            String trash = "UPDATE chunks SET state = 'TRASH' WHERE id = x'01'";
+            String remove = "DELETE FROM chunks WHERE id = x'01'";
+            for (String change : List.of(put, put, trash, put, remove, put, trash, remove)) {
+                assertThat(sql.update(change)).isEqualTo(1);
+
+                assertThat(sql.number("SELECT chunks FROM chunk_totals"))
+                        .isEqualTo(sql.number("SELECT count(*) FROM chunks WHERE state = 'LIVE'"));
+                assertThat(sql.number("SELECT bytes FROM chunk_totals"))
+                        .isEqualTo(sql.number("SELECT sum(size) FROM chunks WHERE state = 'LIVE'"));
+            }
+        }
+    }
 }

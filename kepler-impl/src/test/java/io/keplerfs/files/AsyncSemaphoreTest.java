@@ -25,7 +25,7 @@ class AsyncSemaphoreTest {
         assertThat(acquire(1)).isCompleted();
         CompletableFuture<Void> first = acquire(10);
         CompletableFuture<Void> second = acquire(10);
-        assertThat(permits.tryAcquire()).isFalse();
+        assertThat(first).isNotDone();
 
         permits.release();
         assertThat(first).isCompleted();
@@ -35,9 +35,9 @@ class AsyncSemaphoreTest {
 
         permits.release();
         permits.release();
-        assertThat(permits.tryAcquire()).isTrue();
-        assertThat(permits.tryAcquire()).isTrue();
-        assertThat(permits.tryAcquire()).isFalse();
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isNotDone();
     }
 
     @Test

@@ -44,6 +44,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -131,8 +132,8 @@ final class VirtualNode {
         ReferenceFetcher references = BuggyCollector.references(repair, planted);
         HoldingsRpc holdings = BuggyCollector.holdings(repair, references);
         ChunkExplainer explain = new ChunkExplainer(process, views, holdings, world.ages());
-        ClusterFounding.Rules rules =
-                new ClusterFounding.Rules(founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30));
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(
+                founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
         founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
         direct = false;
         HybridClock.open(process, store, info.id()).thenAccept(clock -> {

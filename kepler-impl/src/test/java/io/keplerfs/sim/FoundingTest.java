@@ -40,7 +40,11 @@ class FoundingTest {
 
         /** A node without seeds, which founds a cluster at once. */
         Founder(SimLoop loop, SimNetwork network, int number) {
-            this(loop, network, number, new ClusterFounding.Rules(List.of(), List::of, 0, Duration.ZERO));
+            this(
+                    loop,
+                    network,
+                    number,
+                    new ClusterFounding.Rules(List.of(), List::of, 0, Duration.ZERO, Optional.empty()));
         }
 
         Founder(SimLoop loop, SimNetwork network, int number, ClusterFounding.Rules rules) {
@@ -105,7 +109,7 @@ class FoundingTest {
         SimLoop loop = new SimLoop(1);
         AtomicReference<Membership.Seed> other = new AtomicReference<>(REFUSING);
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                List.of("all:1"), () -> List.of(seed(1), other.get()), 0, Duration.ofSeconds(30));
+                List.of("all:1"), () -> List.of(seed(1), other.get()), 0, Duration.ofSeconds(30), Optional.empty());
         Founder refused = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
 
         loop.runUntil(() -> false, Duration.ofHours(1));
@@ -181,7 +185,7 @@ class FoundingTest {
 
     private static ClusterFounding.Rules rules(String configured, int expectedNodes, Membership.Seed... known) {
         return new ClusterFounding.Rules(
-                List.of(configured), () -> List.of(known), expectedNodes, Duration.ofSeconds(30));
+                List.of(configured), () -> List.of(known), expectedNodes, Duration.ofSeconds(30), Optional.empty());
     }
 
     private static Membership.Seed seed(int number) {

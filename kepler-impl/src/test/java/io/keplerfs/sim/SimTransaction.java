@@ -162,6 +162,11 @@ final class SimTransaction implements Store.Transaction {
     }
 
     @Override
+    public Set<NodeId> queuedTargets() {
+        return Set.of();
+    }
+
+    @Override
     public long queued() {
         return 0;
     }

@@ -2,7 +2,11 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,5 +45,19 @@ class ViewCostTest {
     void anIdleNodeSendsTheSameBytesInAClusterOfAnySize() {
         assertThat(new ViewCosts(40, 0).idleSecond().offerBytes())
                 .isEqualTo(10 * new ViewCosts(4, 0).idleSecond().offerBytes());
+    }
+
+    @Test
+    void anIdleNodeTalksToFewOthers() {
+        ViewCosts cluster = new ViewCosts(32, 0);
+        Set<List<NodeId>> links = new HashSet<>();
+        cluster.network().courier((from, to, kind) -> {
+            links.add(List.of(from, to));
+            return 0;
+        });
+
+        cluster.loop().runUntil(() -> false, Duration.ofMinutes(1));
+
+        assertThat(links).hasSize(32 * 5);
     }
 }

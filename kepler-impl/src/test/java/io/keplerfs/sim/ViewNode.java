@@ -32,6 +32,7 @@ import io.keplerfs.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -105,7 +106,8 @@ final class ViewNode implements SimHost {
                 world,
                 info,
                 skewMillis,
-                new ClusterFounding.Rules(founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30)),
+                new ClusterFounding.Rules(
+                        founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty()),
                 store);
     }
 
@@ -135,17 +137,16 @@ final class ViewNode implements SimHost {
         own.onChange(known -> world.knows(this, known));
         views = own;
         new AcceptorServer(rpc, store, own).start();
-        RegisterTransfer transfer = PlantedViews.registerTransfer(
-                life, world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc, store, own, plantedBug);
-        ClusterFounding first = PlantedViews.founding(
-                life, store, own, ViewMember.of(info), ViewSimulation.REPLICATION, rules, plantedBug);
+        RegisterTransfer transfer =
+                new RegisterTransfer(life, world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc, store, own);
+        ClusterFounding first =
+                new ClusterFounding(life, store, own, ViewMember.of(info), ViewSimulation.REPLICATION, rules, () -> {});
         founding = first;
         HybridClock.open(life, store, info.id()).thenAccept(clock -> {
             Registers made = new Registers(life, rpc, clock, ownerLookup(own));
             registers = made;
             ViewPolicy policy = new ViewPolicy(world.evictAfter(), true, world.minimumOwners());
-            ViewProposer proposer =
-                    PlantedViews.proposer(life, rpc, own, made, () -> world.membersAsSeenBy(this), policy, plantedBug);
+            ViewProposer proposer = new ViewProposer(life, rpc, own, made, () -> world.membersAsSeenBy(this), policy);
             ViewAdmin asked = new ViewAdmin(life, rpc, own, proposer, () -> world.membersAsSeenBy(this), policy);
             viewAdmin = asked;
             first.start();

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tells scenarios of views that random runs meet too rarely. */
@@ -364,5 +365,16 @@ class ViewScenarioTest {
         assertThat(script.node(0).text(moved)).isEmpty();
         assertThat(script.node(0).text(stays)).isEqualTo("stays");
         assertThat(script.read(0, moved)).isEqualTo("moved");
+    }
+
+    @Test
+    void aViewSettlesAlthoughItsAnnouncerHearsNothing() {
+        ViewScript script = new ViewScript(6, ViewBug.NONE, NEVER).form(0, 1, 2, 3, 4);
+        script.uninformed.add(id(0));
+
+        startWithEmptyDisk(script, 5);
+
+        script.await(() -> IntStream.range(1, 5)
+                .allMatch(node -> known(script, node).current().has(id(5))));
     }
 }

@@ -123,6 +123,9 @@ interface TableContract extends StoreUnderTest {
 
         assertThat(this.<Boolean>read(snapshot -> snapshot.isQueued("fetch"))).isTrue();
         assertThat(this.<Boolean>read(snapshot -> snapshot.isQueued("fetc"))).isFalse();
+        List<QueueRow> left = read(snapshot -> snapshot.due(null, Long.MAX_VALUE, 100));
+        assertThat(read(Store.Snapshot::queuedTargets))
+                .hasSameElementsAs(left.stream().map(QueueRow::target).toList());
     }
 
     private long copiesQueued(Set<NodeId> targets, long most) {
