@@ -2,7 +2,6 @@ package io.keplerfs.files;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
-import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -12,14 +11,11 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.spi.RegisterKey;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -146,36 +142,8 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         return async.read(() -> {
             NameRules.checkBucket(name);
             NameRules.checkKey(key);
-            return find(key, options);
+            return new FileGet(node, services, async, options).run(name, key);
         });
-    }
-
-    private CompletableFuture<FileSnapshot> find(String key, GetOptions options) {
-        CompletableFuture<BucketRecord> bucket = options.consistency() == Consistency.LOCAL
-                ? services.buckets().requireLocal(name, options.timeout())
-                : services.buckets().require(name, options.timeout());
-        return bucket.thenCompose(record -> {
-            RegisterKey register = record.registerOf(name, key);
-            return services.versions()
-                    .read(register, options.consistency(), options.timeout())
-                    .thenCompose(value -> snapshot(register, value, options));
-        });
-    }
-
-    private CompletableFuture<FileSnapshot> snapshot(RegisterKey register, RegisterValue value, GetOptions options) {
-        if (value.absent()) {
-            return CompletableFuture.failedFuture(new NotFoundException("there is no file '" + register.key()
-                    + "' in bucket '" + name + "'"
-                    + (options.consistency() == Consistency.LOCAL ? " as far as this node knows" : "")));
-        }
-        Manifest manifest = Manifest.of(value);
-        return CompletableFuture.completedFuture(new EmbeddedFileSnapshot(
-                node,
-                manifest.info(register, value),
-                manifest,
-                options,
-                async,
-                () -> services.versions().requireCurrent(register, value.id(), options.timeout())));
     }
 
     @Override

@@ -18,7 +18,7 @@
  *   complete   → PartCompletion (the steps in order) → Join
  *   expiry     PartSweep
  *
- * get      EmbeddedBucket → BucketCatalog → CurrentVersionReader → Registers.read → EmbeddedFileSnapshot
+ * get      EmbeddedBucket → FileGet.run (the stages in order) → CurrentVersionReader → Registers.read → EmbeddedFileSnapshot
  *   stream     → ChunkStream → FileRangeReader → ChunkOffsets (finds the chunk) → ChunkFetcher (package replication)
  *
  * delete   EmbeddedBucket → FileWriter.delete → ManifestCommitter → Registers.change (writes a tombstone)

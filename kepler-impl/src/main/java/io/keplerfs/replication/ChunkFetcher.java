@@ -1,5 +1,6 @@
 package io.keplerfs.replication;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
@@ -14,6 +15,8 @@ import io.keplerfs.wire.LentBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
@@ -83,7 +86,12 @@ public final class ChunkFetcher {
         private final int length;
         private final boolean verify;
         private final Set<NodeId> owners = new LinkedHashSet<>();
-        private final Queue<NodeId> candidates;
+        private final Ownership ownership;
+        private final Queue<NodeId> candidates = new ArrayDeque<>();
+
+        /** Nodes that are candidates, have been, or never will be. */
+        private final Set<NodeId> considered = new HashSet<>();
+
         private final List<NodeId> missingOn = new ArrayList<>();
         private final List<NodeId> unreadableOn = new ArrayList<>();
         private final List<String> failures = new ArrayList<>();
@@ -99,34 +107,44 @@ public final class ChunkFetcher {
             this.verify = verify;
             int partition = ownership.newest().ring().partitionOf(chunk.id());
             owners.addAll(ownership.newest().ring().owners(partition));
-            this.candidates = order(ownership, partition);
+            this.ownership = ownership;
+            addReachable(List.of(rpc.self()));
+            addReachable(owners);
+            addReachable(ownership.current().ring().owners(partition));
         }
 
         void forCopyTo(NodeId target) {
             copiedTo = target;
+            considered.add(target);
             candidates.remove(target);
             missingOn.add(target);
         }
 
-        private Queue<NodeId> order(Ownership ownership, int partition) {
-            Set<NodeId> all = new LinkedHashSet<>();
-            all.add(rpc.self());
-            all.addAll(owners);
-            all.addAll(ownership.current().ring().owners(partition));
-            all.addAll(ownership.allMembers());
-            Queue<NodeId> reachableFirst = new ArrayDeque<>();
-            all.stream().filter(rpc::reachable).forEach(reachableFirst::add);
-            all.stream().filter(node -> !rpc.reachable(node)).forEach(node -> {
-                if (owners.contains(node)) {
-                    reachableFirst.add(node);
-                } else {
+        private void addReachable(Collection<NodeId> nodes) {
+            for (NodeId node : nodes) {
+                if (rpc.reachable(node) && considered.add(node)) {
+                    candidates.add(node);
+                }
+            }
+        }
+
+        /** Takes time in proportion to the cluster, so it waits until every reachable owner was asked. */
+        private void addAllOthers() {
+            addReachable(ownership.allMembers());
+            for (NodeId node : Sets.union(Set.of(rpc.self()), ownership.allMembers())) {
+                boolean unreachable = considered.add(node);
+                if (unreachable && owners.contains(node)) {
+                    candidates.add(node);
+                } else if (unreachable) {
                     failures.add(node + ": cannot be reached");
                 }
-            });
-            return reachableFirst;
+            }
         }
 
         void askNext() {
+            if (candidates.isEmpty()) {
+                addAllOthers();
+            }
             NodeId node = candidates.poll();
             if (node == null || result.isDone()) {
                 failIfExhausted();
