@@ -14,7 +14,7 @@ import java.security.NoSuchAlgorithmException;
  * <pre>
  * register   the first 16 bytes of SHA-256(UTF-8 bucket, one zero byte, 4 bytes shard,
  *            16 bytes node and 8 bytes time of the accepted ballot, UTF-8 key)
- * reference  the first 16 bytes of SHA-256(32 bytes chunk, 16 bytes upload)
+ * reference  the first 16 bytes of SHA-256(32 bytes chunk, 16 bytes upload), negated unless the chunk is LIVE
  * </pre>
  *
  * @param high upper 64 bits
@@ -41,12 +41,13 @@ public record Digest(long high, long low) implements Comparable<Digest> {
         return read(ByteBuffer.wrap(sha256(item.put(name).array())));
     }
 
-    /** Digest of a live reference to a LIVE chunk. */
-    public static Digest of(ChunkId chunk, VersionId upload) {
+    /** Digest of a live reference. It is negated unless the chunk is LIVE, so that owners also notice missing bytes. */
+    public static Digest of(ChunkId chunk, VersionId upload, boolean chunkIsLive) {
         ByteBuffer item = ByteBuffer.allocate(ChunkId.BYTES + BYTES).put(chunk.bytes());
         item.putLong(upload.uuid().getMostSignificantBits())
                 .putLong(upload.uuid().getLeastSignificantBits());
-        return read(ByteBuffer.wrap(sha256(item.array())));
+        Digest hash = read(ByteBuffer.wrap(sha256(item.array())));
+        return chunkIsLive ? hash : ZERO.minus(hash);
     }
 
     /** Adds modulo 2^128. */

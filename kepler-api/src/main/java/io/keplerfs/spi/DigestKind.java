@@ -4,7 +4,7 @@ package io.keplerfs.spi;
 public enum DigestKind {
     /** Registers with an accepted value, by key and accepted ballot, without those that decide views. */
     REGISTERS(0),
-    /** Live references to LIVE chunks, by chunk and upload. */
+    /** Live references, by chunk, upload and whether the chunk is LIVE. */
     CHUNKS(1);
 
     private final int code;

@@ -107,7 +107,7 @@ public interface Store extends AutoCloseable {
     CompletableFuture<Boolean> restore(ChunkId chunk);
 
     /**
-     * Deletes chunks that went to the trash at this time or before.
+     * Deletes chunks that went to the trash at this time or before. Of many it may delete only some, so call it until none is left.
      *
      * @param trashedUntilMillis milliseconds since 1970
      * @return number of deleted chunks
@@ -264,6 +264,11 @@ public interface Store extends AutoCloseable {
         /** The chunk in any state. Empty if there is none. */
         Optional<ChunkRow> chunk(ChunkId id);
 
+        /** Whether the chunk is LIVE. */
+        default boolean isLive(ChunkId id) {
+            return chunk(id).filter(row -> row.state() == ChunkRow.State.LIVE).isPresent();
+        }
+
         /** Chunks in any state above the cursor, by id. Null from the start. */
         List<ChunkRow> chunksAfter(@Nullable ChunkId cursor, int limit);
 
@@ -349,6 +354,9 @@ public interface Store extends AutoCloseable {
         /** Whether there is a task of this kind, due or not. One lookup. */
         boolean isQueued(String kind);
 
+        /** Whether there is a task with the same kind, id and target. */
+        boolean hasTask(QueueRow task);
+
         /** Number of tasks that copy a chunk to one of these nodes, due or not. Stops counting at {@code most}. */
         long copiesQueued(Set<NodeId> targets, long most);
 
@@ -379,8 +387,8 @@ public interface Store extends AutoCloseable {
         /** The registers that a cell counts. Takes time in proportion to the cell. */
         List<AcceptedBallot> registersIn(DigestCell cell);
 
-        /** The references that a cell counts, by chunk and upload. Takes time in proportion to the cell. */
-        List<Reference> referencesIn(DigestCell cell);
+        /** The live references of a cell, by chunk and upload. They begin above a cursor of that cell, null from the start. */
+        List<Reference> referencesIn(DigestCell cell, @Nullable Reference cursor, int limit);
 
         /** A small named value, such as the clock's high-water mark. Empty if it was never put. */
         Optional<byte[]> setting(String name);

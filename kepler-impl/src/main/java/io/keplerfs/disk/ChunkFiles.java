@@ -265,10 +265,6 @@ final class ChunkFiles {
         }
     }
 
-    boolean isInTrash(ChunkId id) {
-        return Files.exists(directory.trash().resolve(id.toString()));
-    }
-
     boolean isInPlace(ChunkId id) {
         return Files.exists(fileOf(id));
     }

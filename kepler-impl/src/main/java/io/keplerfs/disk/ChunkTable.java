@@ -17,6 +17,8 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
     record StoredChunk(ChunkRow row, PieceChecksums checksums) {}
 
     private static final String SELECT = "SELECT id, size, state FROM chunks ";
+    private static final String TRASHED = " WHERE state = 'TRASH' AND trashed_at <= ?";
+
     static final String HAS_NO_REFERENCE =
             " AND NOT EXISTS (SELECT 1 FROM " + ReferenceTable.LIVE + "chunk_id = chunks.id)";
     /** The condition of the partial index {@code chunks_unreferenced}, word for word. */
@@ -156,13 +158,31 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
     /** Changes every LIVE chunk to QUARANTINE and returns their number. */
     int quarantineAll() {
         digests.clear(DigestKind.CHUNKS);
-        return sql.update("UPDATE chunks SET state = ? WHERE state = ?", State.QUARANTINE, State.LIVE);
+        int changed = sql.update("UPDATE chunks SET state = ? WHERE state = ?", State.QUARANTINE, State.LIVE);
+        digests.countReferences(false);
+        return changed;
     }
 
     /** Changes LIVE to TRASH. False if the chunk is not live or has a reference. */
-    boolean trash(ChunkId id) {
-        String statement = "UPDATE chunks SET state = ? WHERE id = ? AND state = ?" + HAS_NO_REFERENCE;
-        return sql.update(statement, State.TRASH, id, State.LIVE) == 1;
+    boolean trash(ChunkId id, long nowMillis) {
+        String statement = "UPDATE chunks SET state = 'TRASH', trashed_at = ? WHERE id = ? AND state = 'LIVE'";
+        return sql.update(statement + HAS_NO_REFERENCE, nowMillis, id) == 1;
+    }
+
+    /** Chunks that went to the trash at this time or before, the latest first. */
+    List<ChunkId> trashed(long untilMillis, int limit) {
+        String query =
+                "SELECT id FROM chunks INDEXED BY chunks_trashed" + TRASHED + " ORDER BY trashed_at DESC LIMIT ?";
+        return sql.list(query, row -> row.chunk(1), untilMillis, limit);
+    }
+
+    boolean isTrashed(ChunkId id, long untilMillis) {
+        return sql.number("SELECT count(*) FROM chunks" + TRASHED + " AND id = ?", untilMillis, id) == 1;
+    }
+
+    /** Gives a time to the trash of releases that recorded none. */
+    int dateOldTrash(long nowMillis) {
+        return sql.update("UPDATE chunks INDEXED BY chunks_trashed SET trashed_at = ?" + TRASHED, nowMillis, 0);
     }
 
     /** Removes the row of a quarantined chunk without a reference. Its file stays for inspection. */
@@ -171,8 +191,8 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
         return sql.update(statement, id, State.QUARANTINE) == 1;
     }
 
-    boolean removeTrashed(ChunkId id) {
-        return sql.update("DELETE FROM chunks WHERE id = ? AND state = ?", id, State.TRASH) == 1;
+    boolean removeTrashed(ChunkId id, long untilMillis) {
+        return sql.update("DELETE FROM chunks" + TRASHED + " AND id = ?", untilMillis, id) == 1;
     }
 
     private static StoredChunk withChecksums(SqlRow row) throws SQLException {

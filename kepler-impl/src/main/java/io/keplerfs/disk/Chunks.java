@@ -1,5 +1,6 @@
 package io.keplerfs.disk;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.disk.ChunkTable.StoredChunk;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ChunkRow.State;
@@ -81,7 +82,7 @@ final class Chunks {
         this.directory = directory;
         this.metadata = metadata;
         this.files = new ChunkFiles(directory, disk);
-        this.trash = new Trash(directory, files, metadata, wallMillis);
+        this.trash = new Trash(directory, files, metadata, locks, wallMillis);
         this.disk = disk;
         this.failure = failure;
         this.wallMillis = wallMillis;
@@ -346,7 +347,11 @@ final class Chunks {
 
     int collect(List<ChunkId> chunks) throws IOException {
         failure.check();
-        return locks.holdingEach(chunks, this::collectLocked);
+        int collected = 0;
+        for (List<ChunkId> batch : Lists.partition(chunks, Trash.BATCH)) {
+            collected += locks.holdingAll(batch, () -> collectLocked(batch));
+        }
+        return collected;
     }
 
     boolean restore(ChunkId id) throws IOException {
@@ -373,27 +378,7 @@ final class Chunks {
     int purge(long trashedUntilMillis) throws IOException {
         checkDirectory();
         purgeQuarantine();
-        List<ChunkId> gone = new ArrayList<>();
-        for (ChunkId id : trash.olderThan(trashedUntilMillis)) {
-            if (locks.holding(id, () -> purgeLocked(id, trashedUntilMillis))) {
-                gone.add(id);
-            }
-        }
-        if (!gone.isEmpty()) {
-            log.debug("deleted {} chunks from {}", gone.size(), directory.trash());
-        }
-        return gone.size();
-    }
-
-    private boolean purgeLocked(ChunkId id, long trashedUntilMillis) throws IOException {
-        // Since the listing the chunk may have been restored and collected again.
-        boolean deleted = trash.delete(id, trashedUntilMillis);
-        if (deleted) {
-            // The row goes after the file. A crash in between leaves a row without a file, which the next start
-            // removes.
-            trash.removeRows(List.of(id));
-        }
-        return deleted;
+        return trash.purge(trashedUntilMillis);
     }
 
     /**
@@ -496,7 +481,7 @@ final class Chunks {
             int forgotten = 0;
             for (ChunkId id : chunks) {
                 Optional<ChunkRow> row = table.find(id);
-                if (table.trash(id)) {
+                if (table.trash(id, wallMillis.getAsLong())) {
                     trashed.add(row.orElseThrow());
                 } else if (table.removeQuarantined(id)) {
                     forgotten++;

@@ -20,6 +20,7 @@ import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,42 +84,27 @@ final class DigestTable {
         return DigestCell.counts(key, accepted) ? Digest.of(key, accepted) : Digest.ZERO;
     }
 
-    /**
-     * Runs a change of one chunk's row, or of all its references, and counts the difference. It reads all references of the
-     * chunk, which may be a million.
-     */
+    /** Runs a change of one chunk's row, and counts the difference. It reads all references of the chunk, which may be a million. */
     <T> T changeCounted(ChunkId chunk, Supplier<T> change) {
-        Digest before = of(chunk);
+        boolean wasLive = isLive(chunk);
         T result = change.get();
-        add(DigestCell.of(chunk), of(chunk).minus(before));
+        if (isLive(chunk) != wasLive) {
+            String uploads = "SELECT upload_id FROM " + ReferenceTable.LIVE + "chunk_id = ?";
+            for (VersionId upload : sql.list(uploads, row -> row.version(1), chunk)) {
+                add(DigestCell.of(chunk), Digest.of(chunk, upload, !wasLive).minus(Digest.of(chunk, upload, wasLive)));
+            }
+        }
         return result;
     }
 
-    private Digest of(ChunkId chunk) {
-        List<VersionId> uploads = sql.list(
-                "SELECT upload_id FROM " + ReferenceTable.LIVE + "chunk_id = ?"
-                        + " AND EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')",
-                row -> row.version(1),
-                chunk);
-        Digest sum = Digest.ZERO;
-        for (VersionId upload : uploads) {
-            sum = sum.plus(Digest.of(chunk, upload));
-        }
-        return sum;
-    }
-
-    /** Counts a new live reference. It matters only if the chunk is LIVE. */
+    /** Counts a new live reference. */
     void referenced(ChunkId chunk, VersionId upload) {
-        if (isLive(chunk)) {
-            add(DigestCell.of(chunk), Digest.of(chunk, upload));
-        }
+        add(DigestCell.of(chunk), Digest.of(chunk, upload, isLive(chunk)));
     }
 
-    /** Counts that an upload has released its reference. It matters only if the chunk is LIVE. */
+    /** Counts that an upload has released its reference. */
     void released(ChunkId chunk, VersionId upload) {
-        if (isLive(chunk)) {
-            add(DigestCell.of(chunk), Digest.ZERO.minus(Digest.of(chunk, upload)));
-        }
+        add(DigestCell.of(chunk), Digest.ZERO.minus(Digest.of(chunk, upload, isLive(chunk))));
     }
 
     private boolean isLive(ChunkId chunk) {
@@ -257,15 +243,16 @@ final class DigestTable {
         return new AcceptedBallot(new RegisterKey(row.text(1), row.int32(2), row.text(3)), row.ballot(4));
     }
 
-    List<Reference> references(DigestCell cell) {
+    List<Reference> references(DigestCell cell, @Nullable Reference cursor, int limit) {
         return sql.list(
-                "SELECT chunk_id, upload_id, bucket, key, state, since FROM chunk_refs WHERE chunk_id >= ?"
-                        + " AND chunk_id < ? AND state <> 'DROPPED'"
-                        + " AND EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')"
-                        + " ORDER BY chunk_id, upload_id",
+                "SELECT chunk_id, upload_id, bucket, key, state, since FROM chunk_refs"
+                        + " WHERE (chunk_id, upload_id) > (?, ?) AND chunk_id < ? AND +state <> 'DROPPED'"
+                        + " ORDER BY chunk_id, upload_id LIMIT ?",
                 ReferenceTable::fromRow,
-                firstBytes(cell.index()),
-                firstBytes(cell.index() + 1));
+                cursor == null ? firstBytes(cell.index()) : cursor.chunk(),
+                cursor == null ? new byte[0] : cursor.pin().upload(),
+                firstBytes(cell.index() + 1),
+                limit);
     }
 
     /** The lowest chunk id of a cell. Ids of its chunks begin with the 20 bits of the cell's index. */
@@ -297,30 +284,43 @@ final class DigestTable {
     }
 
     private Digest sumOfReferences(DigestCell cell) {
-        return references(cell).stream()
-                .map(reference -> Digest.of(reference.chunk(), reference.pin().upload()))
+        return references(cell, null, Integer.MAX_VALUE).stream()
+                .map(reference -> Digest.of(reference.chunk(), reference.pin().upload(), isLive(reference.chunk())))
                 .reduce(Digest.ZERO, Digest::plus);
     }
 
     /** Counts all rows for the first time, in the transaction of a schema step. */
     void fill() {
         fillRegisters();
+        countReferences(true);
+        endTransaction();
+        writeGroup();
+    }
+
+    /** Adds the references whose bytes are missing, in the transaction of a schema step. */
+    void fillMissingBytes() {
+        countReferences(false);
+        endTransaction();
+        writeGroup();
+    }
+
+    /** Adds all live references to LIVE chunks, or all others. */
+    void countReferences(boolean chunkIsLive) {
         List<Map.Entry<ChunkId, VersionId>> page = List.of();
         do {
             Map.Entry<ChunkId, VersionId> last = page.isEmpty() ? null : page.get(page.size() - 1);
             page = sql.list(
                     "SELECT chunk_id, upload_id FROM chunk_refs WHERE (chunk_id, upload_id) > (?, ?)"
-                            + " AND state <> 'DROPPED'"
-                            + " AND EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')"
+                            + " AND state <> 'DROPPED' AND" + (chunkIsLive ? "" : " NOT")
+                            + " EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')"
                             + " ORDER BY chunk_id, upload_id LIMIT ?",
                     row -> Map.entry(row.chunk(1), row.version(2)),
                     last == null ? new byte[0] : last.getKey(),
                     last == null ? new byte[0] : last.getValue(),
                     PAGE_ROWS);
-            page.forEach(item -> add(DigestCell.of(item.getKey()), Digest.of(item.getKey(), item.getValue())));
+            page.forEach(
+                    item -> add(DigestCell.of(item.getKey()), Digest.of(item.getKey(), item.getValue(), chunkIsLive)));
         } while (page.size() == PAGE_ROWS);
-        endTransaction();
-        writeGroup();
     }
 
     private void fillRegisters() {

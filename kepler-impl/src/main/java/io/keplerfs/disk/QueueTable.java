@@ -73,6 +73,11 @@ record QueueTable(SqlConnection sql) {
         return sql.number("SELECT count(*) FROM replication_queue");
     }
 
+    boolean has(QueueRow task) {
+        String query = "SELECT count(*) FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
+        return sql.number(query, task.kind(), task.id(), task.target()) > 0;
+    }
+
     boolean has(String kind) {
         return sql.number("SELECT EXISTS (SELECT 1 FROM replication_queue WHERE kind = ?)", kind) > 0;
     }

@@ -224,6 +224,18 @@ final class Schema {
               UPDATE chunk_totals SET chunks = chunks - 1, bytes = bytes - old.size;
             END""");
 
+    /**
+     * Lets the collector find what is due in two indexes alone. From this step on, digests also count references whose bytes are
+     * missing.
+     */
+    private static final List<String> COLLECTION = List.of(
+            "ALTER TABLE chunks ADD COLUMN trashed_at INTEGER NOT NULL DEFAULT 0",
+            "CREATE INDEX chunks_trashed ON chunks(trashed_at) WHERE state = 'TRASH'",
+            "DROP INDEX chunks_unreferenced",
+            """
+            CREATE INDEX chunks_unreferenced ON chunks(id, size, state, unreferenced_since)
+            WHERE unreferenced_since > 0 AND state <> 'TRASH'""");
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -238,7 +250,8 @@ final class Schema {
             CHECKSUMS,
             PENDING_CHECKSUMS,
             NO_UPLOADS,
-            CHUNK_TOTALS);
+            CHUNK_TOTALS,
+            COLLECTION);
 
     private Schema() {}
 
@@ -257,6 +270,8 @@ final class Schema {
             }
             if (step.equals(DIGESTS)) {
                 new DigestTable(sql).fill();
+            } else if (step.equals(COLLECTION)) {
+                new DigestTable(sql).fillMissingBytes();
             }
         }
         sql.run("PRAGMA user_version = " + Math.max(version, wanted));

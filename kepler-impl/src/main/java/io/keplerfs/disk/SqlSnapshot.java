@@ -168,6 +168,11 @@ class SqlSnapshot implements Store.Snapshot {
     }
 
     @Override
+    public final boolean hasTask(QueueRow task) {
+        return tables().queue().has(task);
+    }
+
+    @Override
     public final boolean isQueued(String kind) {
         return tables().queue().has(kind);
     }
@@ -208,8 +213,8 @@ class SqlSnapshot implements Store.Snapshot {
     }
 
     @Override
-    public final List<Reference> referencesIn(DigestCell cell) {
-        return tables().digests().references(cell);
+    public final List<Reference> referencesIn(DigestCell cell, @Nullable Reference cursor, int limit) {
+        return tables().digests().references(cell, cursor, limit);
     }
 
     @Override

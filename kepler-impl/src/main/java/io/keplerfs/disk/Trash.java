@@ -1,15 +1,15 @@
 package io.keplerfs.disk;
 
 import io.keplerfs.spi.ChunkRow.State;
+import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * Keeps the files of collected chunks until they are purged. They protect against mistakes, and readers of a replaced version
@@ -17,59 +17,95 @@ import java.util.stream.Stream;
  * again. The caller decides about the retention.
  */
 final class Trash {
-    /** Rows in one transaction, so that other transactions do not wait long. */
-    private static final int BATCH = 500;
+    /** Chunks in one transaction, so that other transactions do not wait long. */
+    static final int BATCH = 250;
 
     private final DataDirectory directory;
     private final ChunkFiles files;
     private final MetadataDatabase metadata;
+    private final ChunkLocks locks;
     private final LongSupplier wallMillis;
 
-    Trash(DataDirectory directory, ChunkFiles files, MetadataDatabase metadata, LongSupplier wallMillis) {
+    /** When the directory was last listed. */
+    private volatile long listedMillis = Long.MIN_VALUE;
+
+    Trash(
+            DataDirectory directory,
+            ChunkFiles files,
+            MetadataDatabase metadata,
+            ChunkLocks locks,
+            LongSupplier wallMillis) {
         this.directory = directory;
         this.files = files;
         this.metadata = metadata;
+        this.locks = locks;
         this.wallMillis = wallMillis;
     }
 
-    /** Completes moves that a crash interrupted between a row and its file. Runs before the store is used. */
+    /** Completes the last moves, which a crash may have interrupted between row and file. Runs before the store is used. */
     void reconcile() throws IOException {
-        List<ChunkId> gone = new ArrayList<>();
-        for (ChunkId id : metadata.read(snapshot -> snapshot.tables().chunks().in(State.TRASH))) {
+        for (ChunkId id : trashed(Long.MAX_VALUE)) {
             files.trash(id, wallMillis.getAsLong());
-            if (!files.isInTrash(id)) {
-                gone.add(id);
-            }
         }
-        removeRows(gone);
         for (ChunkId id : metadata.read(snapshot -> snapshot.tables().chunks().in(State.QUARANTINE))) {
             if (files.isInPlace(id)) {
                 files.quarantine(id, "failed a check before the node was stopped", wallMillis.getAsLong());
             }
         }
+        if (!trashed(0).isEmpty()) {
+            metadata.writeNow(transaction -> transaction.writable().chunks().dateOldTrash(wallMillis.getAsLong()));
+        }
     }
 
-    /** Chunks that were collected at this time or before. */
-    List<ChunkId> olderThan(long millis) throws IOException {
-        List<ChunkId> old = new ArrayList<>();
-        try (Stream<Path> entries = Files.list(directory.trash())) {
-            for (Path entry : entries.toList()) {
-                if (isChunk(entry) && modifiedMillis(entry) <= millis) {
-                    old.add(ChunkId.parse(String.valueOf(entry.getFileName())));
+    /** Deletes one batch of the chunks that were collected at this time or before, and returns their number. */
+    int purge(long untilMillis) throws IOException {
+        List<ChunkId> due = trashed(untilMillis);
+        if (due.isEmpty()) {
+            return untilMillis >= listedMillis ? purgeByFileTime(untilMillis) : 0;
+        }
+        // Files before rows: on a disk too full to write a row, deleting files makes room.
+        for (ChunkId id : due) {
+            locks.holding(id, () -> delete(id, untilMillis));
+        }
+        try {
+            return metadata.writeNow(transaction -> (int) due.stream()
+                    .filter(id -> transaction.writable().chunks().removeTrashed(id, untilMillis))
+                    .count());
+        } catch (DiskFullException stillFull) {
+            purgeByFileTime(untilMillis);
+            throw stillFull;
+        }
+    }
+
+    private List<ChunkId> trashed(long untilMillis) throws IOException {
+        return metadata.read(snapshot -> snapshot.tables().chunks().trashed(untilMillis, BATCH));
+    }
+
+    /** The chunk may have been restored meanwhile. After a power cut its file may still be among the live ones. */
+    private boolean delete(ChunkId id, long untilMillis) throws IOException {
+        boolean due = metadata.read(snapshot -> snapshot.tables().chunks().isTrashed(id, untilMillis));
+        if (due && !Files.deleteIfExists(directory.trash().resolve(id.toString()))) {
+            files.discard(id);
+        }
+        return due;
+    }
+
+    /**
+     * Lists the directory, once in each retention time. No row leads to the file of a chunk that was written again, or to the
+     * files from before a rebuild.
+     */
+    private int purgeByFileTime(long untilMillis) throws IOException {
+        listedMillis = wallMillis.getAsLong();
+        int deleted = 0;
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.trash(), "[0-9a-f]".repeat(64))) {
+            for (Path file : entries) {
+                ChunkId id = ChunkId.parse(String.valueOf(file.getFileName()));
+                if (locks.holding(id, () -> modifiedMillis(file) <= untilMillis && Files.deleteIfExists(file))) {
+                    deleted++;
                 }
             }
         }
-        return old;
-    }
-
-    /** Deletes the file if it was collected at this time or before. The caller holds the chunk's lock. */
-    boolean delete(ChunkId id, long untilMillis) throws IOException {
-        Path file = directory.trash().resolve(id.toString());
-        return modifiedMillis(file) <= untilMillis && Files.deleteIfExists(file);
-    }
-
-    private static boolean isChunk(Path entry) {
-        return String.valueOf(entry.getFileName()).matches("[0-9a-f]{64}");
+        return deleted;
     }
 
     private static long modifiedMillis(Path entry) throws IOException {
@@ -77,16 +113,6 @@ final class Trash {
             return Files.getLastModifiedTime(entry).toMillis();
         } catch (NoSuchFileException gone) {
             return Long.MAX_VALUE;
-        }
-    }
-
-    /** Removes rows in the state TRASH. */
-    void removeRows(List<ChunkId> chunks) throws IOException {
-        for (int from = 0; from < chunks.size(); from += BATCH) {
-            List<ChunkId> batch = chunks.subList(from, Math.min(from + BATCH, chunks.size()));
-            metadata.writeNow(transaction -> batch.stream()
-                    .filter(id -> transaction.writable().chunks().removeTrashed(id))
-                    .count());
         }
     }
 }

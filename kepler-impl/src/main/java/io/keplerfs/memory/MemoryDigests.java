@@ -6,6 +6,7 @@ import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Reference;
+import io.keplerfs.values.ChunkId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -43,7 +44,10 @@ final class MemoryDigests {
                 : references(tables, from * DigestCell.PER_PARTITION, to * DigestCell.PER_PARTITION)
                         .map(reference -> Map.entry(
                                 DigestCell.of(reference.chunk()),
-                                Digest.of(reference.chunk(), reference.pin().upload())));
+                                Digest.of(
+                                        reference.chunk(),
+                                        reference.pin().upload(),
+                                        isLive(tables, reference.chunk()))));
     }
 
     static Stream<AcceptedBallot> registers(MemoryTables tables) {
@@ -52,16 +56,17 @@ final class MemoryDigests {
                 .map(row -> new AcceptedBallot(row.key(), row.accepted()));
     }
 
-    /** Live references of chunks that are here, in the cells of these indexes. Cells follow each other as chunk ids do. */
+    /** Live references in the cells of these indexes. Cells follow each other as chunk ids do. */
     static Stream<Reference> references(MemoryTables tables, int fromCell, int toCell) {
         ReferenceId first =
                 new ReferenceId(DigestCell.at(DigestKind.CHUNKS, fromCell).firstChunk(), ReferenceId.LOWEST);
         return MemorySnapshot.stream(tables.references.tailMap(first))
                 .takeWhile(reference -> DigestCell.of(reference.chunk()).index() < toCell)
-                .filter(Reference::isLive)
-                .filter(reference -> {
-                    MemoryTables.StoredBytes chunk = tables.chunks.get(reference.chunk());
-                    return chunk != null && chunk.isLive();
-                });
+                .filter(Reference::isLive);
+    }
+
+    private static boolean isLive(MemoryTables tables, ChunkId id) {
+        MemoryTables.StoredBytes chunk = tables.chunks.get(id);
+        return chunk != null && chunk.isLive();
     }
 }

@@ -242,6 +242,11 @@ class MemorySnapshot implements Store.Snapshot {
     }
 
     @Override
+    public final boolean hasTask(QueueRow task) {
+        return tables().queue.containsKey(new MemoryTables.TaskId(task.kind(), task.id(), task.target()));
+    }
+
+    @Override
     public final boolean isQueued(String kind) {
         return tables().queue.values().stream().anyMatch(task -> task.kind().equals(kind));
     }
@@ -293,8 +298,11 @@ class MemorySnapshot implements Store.Snapshot {
     }
 
     @Override
-    public final List<Reference> referencesIn(DigestCell cell) {
+    public final List<Reference> referencesIn(DigestCell cell, @Nullable Reference cursor, int limit) {
         return MemoryDigests.references(tables(), cell.index(), cell.index() + 1)
+                .dropWhile(
+                        reference -> cursor != null && ReferenceId.of(reference).compareTo(ReferenceId.of(cursor)) <= 0)
+                .limit(limit)
                 .toList();
     }
 

@@ -79,11 +79,6 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
         return isLive(chunk);
     }
 
-    private boolean isLive(ChunkId chunk) {
-        StoredBytes stored = tables().chunks.get(chunk);
-        return stored != null && stored.isLive();
-    }
-
     /** Updates the time since when a chunk has had no live reference. To be called after every change of its references. */
     void updateUnreferencedSince(ChunkId chunk) {
         StoredBytes stored = tables().chunks.get(chunk);

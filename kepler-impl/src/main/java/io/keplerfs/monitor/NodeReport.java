@@ -17,7 +17,8 @@ import java.util.Map;
  * <pre>
  * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
  * copies  long checked epoch | long damaged | bool rebalancing | queued moves | queued hints | long cap | bool paused
- *         | list of (node | long bytes per second)
+ *         | rates to | rates from
+ * rates   list of (node | long bytes per second)
  * queued  long lacking | long last copy | long done | long left
  * sample  long received | long sent | long slowest | long bytes used | long chunks
  * </pre>
@@ -40,16 +41,17 @@ public record NodeReport(
         List<TrafficMeter.Sample> traffic) {
 
     /**
-     * The part of one node in repair. Tasks that only stand by in case another sender fails are not counted.
+     * The part of one node in repair.
      *
      * @param checkedEpoch the settled view in which the node has all its copies and owes none, else 0
      * @param damagedChunks needed chunks whose copy on this node is damaged
-     * @param rebalancing whether it sends or checks chunks because the view has changed
+     * @param rebalancing whether it fetches chunks because the view has changed
      * @param moves copies for the new owners of a view
      * @param hints copies that a put, a get or a repair job has found missing
      * @param capBytesPerSecond its limit for copies
      * @param paused whether an operator has paused its copies
      * @param bytesPerSecondTo measured rate of copies for each receiver
+     * @param bytesPerSecondFrom measured rate of the copies that it fetches for itself, for each sender
      */
     public record Copies(
             long checkedEpoch,
@@ -59,16 +61,19 @@ public record NodeReport(
             Queued hints,
             long capBytesPerSecond,
             boolean paused,
-            Map<NodeId, Long> bytesPerSecondTo) {
+            Map<NodeId, Long> bytesPerSecondTo,
+            Map<NodeId, Long> bytesPerSecondFrom) {
 
         private void write(WireWriter out) {
             out.int64(checkedEpoch).int64(damagedChunks).bool(rebalancing);
             moves.write(out);
             hints.write(out);
             out.int64(capBytesPerSecond).bool(paused);
-            out.list(
-                    List.copyOf(bytesPerSecondTo.entrySet()),
-                    (writer, rate) -> writer.node(rate.getKey()).int64(rate.getValue()));
+            for (Map<NodeId, Long> rates : List.of(bytesPerSecondTo, bytesPerSecondFrom)) {
+                out.list(
+                        List.copyOf(rates.entrySet()),
+                        (writer, rate) -> writer.node(rate.getKey()).int64(rate.getValue()));
+            }
         }
 
         private static Copies read(WireReader in) {
@@ -80,6 +85,7 @@ public record NodeReport(
                     Queued.read(in),
                     in.int64(),
                     in.bool(),
+                    ImmutableMap.copyOf(in.list(rate -> Map.entry(rate.node(), rate.int64()))),
                     ImmutableMap.copyOf(in.list(rate -> Map.entry(rate.node(), rate.int64()))));
         }
     }

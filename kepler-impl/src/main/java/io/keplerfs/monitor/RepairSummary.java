@@ -2,6 +2,7 @@ package io.keplerfs.monitor;
 
 import io.keplerfs.values.NodeId;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,8 +101,12 @@ public record RepairSummary(
         if (leftBytes() == 0) {
             return Stream.empty(); // measured rates outlast the work by some seconds
         }
-        return answers.entrySet().stream()
-                .flatMap(sender -> sender.getValue().bytesPerSecondTo().entrySet().stream()
-                        .map(rate -> new Flow(sender.getKey(), rate.getKey(), rate.getValue())));
+        Map<List<NodeId>, Long> rates = new HashMap<>();
+        answers.forEach((node, copies) -> {
+            copies.bytesPerSecondTo().forEach((to, rate) -> rates.merge(List.of(node, to), rate, Long::sum));
+            copies.bytesPerSecondFrom().forEach((from, rate) -> rates.merge(List.of(from, node), rate, Long::sum));
+        });
+        return rates.entrySet().stream()
+                .map(rate -> new Flow(rate.getKey().get(0), rate.getKey().get(1), rate.getValue()));
     }
 }

@@ -17,13 +17,12 @@ import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.repair.AntiEntropy;
 import io.keplerfs.repair.ChunkExplainer;
 import io.keplerfs.repair.CopyReporter;
-import io.keplerfs.repair.DrainCompletion;
+import io.keplerfs.repair.Drain;
 import io.keplerfs.repair.GarbageCollector;
-import io.keplerfs.repair.HoldingsRpc;
+import io.keplerfs.repair.Handover;
 import io.keplerfs.repair.ManifestAudit;
-import io.keplerfs.repair.Rebalance;
+import io.keplerfs.repair.OwnershipChange;
 import io.keplerfs.repair.RedundancyCheck;
-import io.keplerfs.repair.ReferenceFetcher;
 import io.keplerfs.repair.RepairContext;
 import io.keplerfs.repair.RepairControlClient;
 import io.keplerfs.repair.RepairControlServer;
@@ -31,6 +30,7 @@ import io.keplerfs.repair.ReplicationQueueControl;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.Scrub;
 import io.keplerfs.repair.TombstoneSweep;
+import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkServer;
@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * Builds all parts of a node and connects them, except threads, sockets, disk and clocks.
@@ -162,14 +163,13 @@ public final class NodeParts {
         Bandwidth bandwidth = new Bandwidth(loop, policy.rebalanceBytesPerSecond());
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
         RepairContext repair = new RepairContext(loop, rpc, store, views, handoff);
-        Rebalance rebalance = new Rebalance(repair);
-        ReferenceFetcher referenceFetcher = new ReferenceFetcher(repair);
-        AntiEntropy antiEntropy = new AntiEntropy(
-                repair, registers, referenceFetcher, () -> cluster().uploadNeedCheck(), retention);
-        RedundancyCheck redundancy = new RedundancyCheck(repair, queue, rebalance, referenceFetcher, antiEntropy);
-        copyReporter = new CopyReporter(repair, queue, bandwidth, redundancy);
+        Supplier<UploadNeedCheck> needCheck = () -> cluster().uploadNeedCheck();
+        AntiEntropy antiEntropy = new AntiEntropy(repair, registers, needCheck, retention);
+        Handover handover = new Handover(repair, antiEntropy, needCheck, retention, bandwidth::bytesPerSecond);
+        RedundancyCheck redundancy = new RedundancyCheck(repair, queue, antiEntropy);
+        copyReporter = new CopyReporter(repair, queue, bandwidth, antiEntropy);
         ViewAdmin viewAdmin = new ViewAdmin(loop, rpc, views, proposer, membership::members, policy.views());
-        DrainCompletion drain = new DrainCompletion(repair, registers, queue, viewAdmin);
+        Drain drain = new Drain(repair, antiEntropy, handover, queue, viewAdmin);
         status = new StatusService(
                 rpc,
                 store,
@@ -194,12 +194,12 @@ public final class NodeParts {
                 environment.workers(),
                 environment.limits(),
                 environment.calls());
-        HoldingsRpc holdings = new HoldingsRpc(rpc, store, referenceFetcher::completeEpoch);
+
         cluster = new EmbeddedCluster(
                 node,
                 environment.clock(),
                 replacedVersions,
-                new ChunkExplainer(loop, views, holdings, retention),
+                new ChunkExplainer(repair, antiEntropy, retention),
                 status,
                 new NodeViews(rpc, views, viewAdmin, redundancy),
                 new RepairControlClient(
@@ -209,14 +209,7 @@ public final class NodeParts {
                 environment.links(),
                 environment.callbacks());
         new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
-        GarbageCollector collector = new GarbageCollector(
-                repair,
-                cluster.uploadNeedCheck(),
-                referenceFetcher,
-                holdings,
-                retention,
-                bandwidth::bytesPerSecond,
-                antiEntropy::compareAgain);
+        GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover, retention);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
         ManifestAudit audit = new ManifestAudit(
                 repair, cluster.versionChunks(), cluster.uploadNeedCheck(), retention, queue::waiting);
@@ -237,16 +230,13 @@ public final class NodeParts {
         starts = List.of(
                 disk::start,
                 views::start,
-                registerTransfer::resume,
+                new OwnershipChange(views, registerTransfer, antiEntropy, handover, drain)::start,
                 proposer::start,
                 viewAdmin::rejoin,
                 queue::start,
                 queueJob::start,
                 repairServer::start,
-                rebalance::start,
                 tombstoneSweep::start,
-                drain::start,
-                referenceFetcher::start,
                 collector::start,
                 audit::start,
                 scrub::start,

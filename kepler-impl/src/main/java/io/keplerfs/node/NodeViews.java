@@ -2,7 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.repair.DrainCompletion;
+import io.keplerfs.repair.Drain;
 import io.keplerfs.repair.RedundancyCheck;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
@@ -81,13 +81,13 @@ final class NodeViews implements ClusterViews {
 
     private CompletableFuture<Long> leftToHandOver(ViewMember member) {
         if (!member.draining() || !rpc.reachable(member.id())) {
-            return CompletableFuture.completedFuture(DrainCompletion.NOT_DRAINING);
+            return CompletableFuture.completedFuture(Drain.NOT_DRAINING);
         }
         Message request = Message.of(
                 new WireWriter().u8(MessageKind.DRAIN_PROGRESS.code()).toBuffer());
         return rpc.call(member.id(), Lane.CONTROL, request, TIMEOUT)
                 .thenApply(answer -> new WireReader(answer.head()).int64())
-                .exceptionally(silent -> DrainCompletion.NOT_DRAINING);
+                .exceptionally(silent -> Drain.NOT_DRAINING);
     }
 
     @Override

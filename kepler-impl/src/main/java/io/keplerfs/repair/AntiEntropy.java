@@ -1,17 +1,22 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Table;
+import com.google.common.collect.TreeBasedTable;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.Registers;
-import io.keplerfs.repair.AntiEntropyImport.ImportResult;
-import io.keplerfs.repair.UploadNeedCheck.Verdict;
-import io.keplerfs.ring.Ring;
-import io.keplerfs.spi.Pin;
+import io.keplerfs.repair.DigestComparison.Topic;
+import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.view.Ownership;
+import io.keplerfs.view.View;
+import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.BitSet;
@@ -21,269 +26,336 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this node's registers and references with those of each other owner, and imports what this node lacks. Confined to the
- * loop.
+ * Compares this node's partitions with their owners, and knows since when they are equal. New owners, the {@link
+ * GarbageCollector}, the {@link Handover} and the {@link Drain} all rely on it (decision 033). Confined to the loop.
  *
- * <p>It visits one owner at a time, each about every {@link #PERIOD} and soon after it becomes reachable again. So a hint that the
- * replication queue has lost does no lasting harm. It waits while ownership is moving. {@link DigestComparison} does the work.
+ * <ul>
+ *   <li>It takes the registers and references that the other owners have, about every {@link #PERIOD} and soon after an owner
+ *       becomes reachable again. So a hint that the replication queue has lost does no lasting harm.
+ *   <li>It takes the references of partitions that this node has gained from their earlier owners. Then this node is informed.
+ *   <li>It gives the references of partitions that this node does not own to their owners. A draining node also gives registers.
+ * </ul>
+ *
+ * <p>It runs one {@link DigestComparison} at a time, and none while ownership is moving.
  */
 public final class AntiEntropy implements PausableJob {
     static final Duration PERIOD = Duration.ofMinutes(10);
-    /** Random delay after a change, so that the owners do not all compare at once. */
-    private static final Duration SPREAD = Duration.ofSeconds(3);
-    /** After a comparison that ended early or left something to retry. */
-    private static final Duration SOON = Duration.ofMinutes(1);
-    /** After a comparison that has queued as many copies as it may. A node that was away for long needs many. */
-    private static final Duration COPIES_QUEUED = Duration.ofSeconds(5);
+
+    /** The setting with the last view in which this node was informed. */
+    private static final String INFORMED_VIEW = "references";
 
     private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(AntiEntropy.class);
 
+    final ReferenceRepair references;
+    final PlantedRepairBug bug;
+
     private final RepairContext node;
     private final Loop loop;
-    private final Store store;
-    private final ReferenceFetcher references;
-    private final Supplier<UploadNeedCheck> needCheck;
-    private final AntiEntropyImport importer;
-    private final Map<NodeId, Peer> peers = new TreeMap<>();
-    private long peersStage;
-    private @Nullable DigestComparison running;
-    private boolean paused;
+    private final RegisterRepair registers;
+    private final long searchEveryNanos;
+    private final Table<Topic, NodeId, Pairing> pairings = TreeBasedTable.create();
+
+    /** Nodes whose references this node has taken in this view. */
+    private final Set<NodeId> read = new HashSet<>();
+
+    private @Nullable OwnedPartitions owned;
+
+    /** The same, until the chunks that this node has gained are queued. */
+    private volatile @Nullable OwnedPartitions gaining;
+
+    private @Nullable View informedView;
+    private volatile long informedEpoch;
     private volatile long comparedEpoch;
 
-    private final Set<NodeId> roundDone = new HashSet<>();
+    /** Whether this node has looked for partitions of others on its disk in this view. */
+    private boolean searched;
+
+    private long searchDueNanos;
+    private boolean started;
+    private boolean paused;
+    private @Nullable DigestComparison running;
     private long roundBytes;
     private long roundMissing;
     private Optional<Instant> lastFinished = Optional.empty();
 
-    /** Another owner of some of this node's partitions. */
-    private static final class Peer {
-        final NodeId id;
-        final BitSet shared;
-        long dueNanos;
-        boolean reachable;
-        /** Whether a comparison has ended since the owner became reachable. */
-        boolean compared;
-        /** Whether the last pause was a short one. */
-        boolean hurried;
-
-        Peer(NodeId id, BitSet shared) {
-            this.id = id;
-            this.shared = shared;
-        }
+    /** @param needCheck exists before any message arrives */
+    public AntiEntropy(
+            RepairContext node, Registers registers, Supplier<UploadNeedCheck> needCheck, RetentionTimes retention) {
+        this(node, registers, needCheck, retention, ReplicationQueue.LONG_QUEUE, PlantedRepairBug.NONE);
     }
 
-    /** @param needCheck exists when the comparisons start */
-    public AntiEntropy(
+    AntiEntropy(
             RepairContext node,
             Registers registers,
-            ReferenceFetcher references,
             Supplier<UploadNeedCheck> needCheck,
-            RetentionTimes retention) {
+            RetentionTimes retention,
+            long maxQueued,
+            PlantedRepairBug bug) {
         this.node = node;
         this.loop = node.loop();
-        this.store = node.store();
-        this.references = references;
-        this.needCheck = needCheck;
-        this.importer = new AntiEntropyImport(
-                loop,
-                store,
-                registers,
-                node.views(),
-                (chunk, pin) -> node.handoff()
-                        .hints(chunk, pin, List.of(node.self()), Priority.UNDER_REPLICATED, "anti-entropy"),
-                retention.droppedUpload(),
-                this::judge);
-        new DigestServer(node.rpc(), store, node.views()::ownership, node.views(), loop.time()::millis);
-    }
-
-    /** Asks the register about an old upload. If no version needs it, the node that still has its references releases them. */
-    private CompletableFuture<Verdict> judge(Pin pin) {
-        return needCheck
-                .get()
-                .judge(pin)
-                .thenCompose(verdict -> verdict == Verdict.NOT_NEEDED
-                        ? node.releaseEverywhere(pin.upload()).thenApply(queued -> verdict)
-                        : CompletableFuture.completedFuture(verdict));
+        this.bug = bug;
+        this.searchEveryNanos =
+                Math.min(PERIOD.toNanos(), retention.surplusCopy().toNanos());
+        this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
+        this.references = new ReferenceRepair(node, needCheck, retention.droppedUpload(), this::priorityOf, maxQueued);
+        new DigestServer(node.rpc(), node.store(), node.views(), references, this::informedEpoch);
     }
 
     /** Starts the comparisons. Call once, on the loop. */
     public void start() {
-        check();
-        loop.schedule(CHECK_EVERY, this::start);
+        loop.when(
+                node.store()
+                        .read(tables -> tables.setting(INFORMED_VIEW)
+                                .map(WireReader::new)
+                                .map(View::read)),
+                (stored, failure) -> {
+                    // A node that cannot read the view asks every member.
+                    informedView = stored == null ? null : stored.orElse(null);
+                    started = true;
+                    tick();
+                });
     }
 
-    private void check() {
-        Ownership now = node.views().ownership().orElse(null);
-        if (now == null || now.next().isPresent()) {
-            return;
-        }
-        updatePeers(now);
-        peers.values().forEach(this::noteReachable);
-        noteCompared(now);
-        if (running == null && !paused) {
-            peers.values().stream()
-                    .filter(peer -> peer.reachable && peer.dueNanos - loop.nanoTime() <= 0)
-                    .min(Comparator.comparingLong(peer -> peer.dueNanos - loop.nanoTime()))
-                    .ifPresent(peer -> compare(now, peer));
-        }
+    private void tick() {
+        advance();
+        loop.schedule(CHECK_EVERY, this::tick);
     }
 
-    /** Finds the other owners of this node's partitions, once per stage. */
-    private void updatePeers(Ownership now) {
-        if (now.stage() == peersStage) {
-            return;
-        }
-        peersStage = now.stage();
-        peers.clear();
-        roundDone.clear();
-        Ring ring = now.current().ring();
-        for (int partition = 0; partition < ring.partitions(); partition++) {
-            List<NodeId> owners = ring.owners(partition);
-            if (owners.contains(node.self())) {
-                for (NodeId owner : owners) {
-                    if (!owner.equals(node.self())) {
-                        peers.computeIfAbsent(owner, id -> new Peer(id, new BitSet()))
-                                .shared
-                                .set(partition);
-                    }
-                }
-            }
-        }
-        peers.values().forEach(peer -> peer.dueNanos = loop.nanoTime() + spread());
-    }
-
-    private long spread() {
-        return loop.random().nextLong(SPREAD.toNanos());
-    }
-
-    private void noteReachable(Peer peer) {
-        boolean reachable = node.rpc().reachable(peer.id);
-        if (reachable && !peer.reachable) {
-            peer.dueNanos = loop.nanoTime() + spread();
-        }
-        peer.compared &= reachable;
-        peer.reachable = reachable;
-    }
-
-    private void noteCompared(Ownership now) {
-        boolean all = peers.values().stream().allMatch(peer -> peer.compared);
-        comparedEpoch = all ? now.current().epoch() : 0;
+    /** Epoch of the view in which this node knows the references of the owners before it, else 0. Thread-safe. */
+    public long informedEpoch() {
+        return informedEpoch;
     }
 
     /**
-     * Epoch of the view in which this node has compared its files with every other owner, since it started and since the owner
-     * became reachable. 0 if it has not. Up to a second old. Thread-safe.
+     * Epoch of the view in which this node has compared with every peer, since it started and since the peer became reachable. All
+     * that it lacks is queued then, and the owners have all that it holds for them. Else 0. Up to a second old. Thread-safe.
      */
     long comparedEpoch() {
         return comparedEpoch;
     }
 
-    /** Compares with every other owner again, because files of this node were lost. Call it on the loop. */
-    public void compareAgain() {
-        comparedEpoch = 0;
-        // A comparison that is running may have passed the lost files. Its end counts for a peer that is no longer in
-        // the list.
-        peersStage = 0;
+    /** See {@link Pairing#equalSince}. */
+    long equalSince(Topic topic, int partition, NodeId peer) {
+        Pairing pairing = pairings.get(topic, peer);
+        return pairing == null ? Pairing.NEVER : pairing.equalSince(partition);
     }
 
-    private void compare(Ownership now, Peer peer) {
-        long stage = now.stage();
-        DigestComparison comparison = new DigestComparison(
-                loop,
-                store,
-                new DigestClient(node.rpc(), peer.id, stage),
-                importer,
-                new DigestComparison.Scope(
-                        stage,
-                        peer.shared::get,
-                        references.completeEpoch() == now.current().epoch(),
-                        () -> !paused && isIn(stage)));
-        running = comparison;
-        loop.when(comparison.run(), (done, failure) -> {
-            running = null;
-            end(peer, comparison, failure);
-            check();
+    /** The partitions of other nodes in which this node has references. */
+    BitSet heldForOthers() {
+        BitSet held = new BitSet();
+        pairings.row(Topic.GIVE_REFERENCES).values().forEach(pairing -> held.or(pairing.partitions));
+        return held;
+    }
+
+    /** Number of this node's chunks and registers that their owners lack. All chunks count until each owner has answered. */
+    long lackingAtOwners() {
+        long lacking = 0;
+        for (Pairing pairing : pairings.values()) {
+            if (pairing.lacking == null) {
+                return Math.max(1, node.store().usage().chunks());
+            }
+            lacking += pairing.lacking.size();
+        }
+        return searched ? lacking : node.store().usage().chunks();
+    }
+
+    /** Takes the references of the other owners now, unless that began within this time. */
+    void refresh(Duration age) {
+        pairings.row(Topic.TAKE_REFERENCES).values().forEach(pairing -> pairing.demand(age));
+        advance();
+    }
+
+    /** Compares with every peer again, because files of this node were lost. */
+    void compareAgain() {
+        // A comparison that is running may have passed the lost files. Its pairing is no longer in the table.
+        owned = null;
+        advance();
+    }
+
+    /** Follows the current view, and begins the comparison that has been due for longest. */
+    void advance() {
+        Ownership now = node.views().ownership().orElse(null);
+        if (now == null || !started) {
+            return;
+        }
+        OwnedPartitions mine = owned != null && owned.view().equals(now.current()) ? owned : enter(now.current());
+        if (now.next().isPresent()) {
+            return;
+        }
+        if (loop.nanoTime() - searchDueNanos >= 0) {
+            searchForeign(mine);
+        }
+        pairings.values().forEach(pairing -> pairing.noteReachable(node.rpc().reachable(pairing.peer)));
+        comparedEpoch =
+                searched && pairings.values().stream().allMatch(pairing -> pairing.compared) ? informedEpoch : 0;
+        if (comparedEpoch > 0) {
+            gaining = null;
+        }
+        if (running == null) {
+            long nanos = loop.nanoTime();
+            pairings.values().stream()
+                    .filter(pairing -> pairing.reachable && pairing.dueNanos - nanos <= 0 && mayRun(pairing))
+                    .min(Comparator.comparingLong(pairing -> pairing.dueNanos - nanos))
+                    .ifPresent(pairing -> compare(mine, now.stage(), pairing));
+        }
+    }
+
+    /** A pause must not stop the healing of the cluster, a drain or the collector. */
+    private boolean mayRun(Pairing pairing) {
+        return !paused || (pairing.topic != Topic.TAKE_REGISTERS && (!pairing.compared || pairing.demanded));
+    }
+
+    private OwnedPartitions enter(View view) {
+        // The hints of an evicted node are lost with it, so any owner may lack something then.
+        boolean nobodyLost = owned != null
+                && view.epoch() == owned.view().epoch() + 1
+                && Set.copyOf(view.ids()).containsAll(owned.view().owners());
+        OwnedPartitions mine = new OwnedPartitions(node, view, informedView);
+        Map<NodeId, BitSet> wanted = mine.sources();
+        Set<NodeId> sources = Set.copyOf(wanted.keySet());
+        pairings.values().removeIf(pairing -> !nobodyLost || pairing.topic.gives || sources.contains(pairing.peer));
+        pairings.values().forEach(Pairing::viewChanged);
+        Map<NodeId, BitSet> shared = mine.shared();
+        shared.forEach((peer, partitions) ->
+                wanted.computeIfAbsent(peer, first -> new BitSet()).or(partitions));
+        pair(Topic.TAKE_REFERENCES, wanted, sources::contains);
+        pair(Topic.TAKE_REGISTERS, shared, peer -> false);
+        owned = mine;
+        gaining = mine;
+        informedEpoch = 0;
+        comparedEpoch = 0;
+        searched = false;
+        searchDueNanos = loop.nanoTime();
+        read.clear();
+        noteInformed(mine);
+        return mine;
+    }
+
+    /** Sets the peers of a topic. Only those with a partition that is new to them are compared out of turn. */
+    private void pair(Topic topic, Map<NodeId, BitSet> wanted, Predicate<NodeId> urgent) {
+        pairings.row(topic).keySet().retainAll(wanted.keySet());
+        wanted.forEach((peer, partitions) -> {
+            Pairing known = pairings.get(topic, peer);
+            if (known != null && partitions.stream().allMatch(known.partitions::get)) {
+                known.partitions = partitions;
+            } else {
+                pairings.put(topic, peer, new Pairing(node, peer, topic, partitions, urgent.test(peer)));
+            }
         });
     }
 
-    private boolean isIn(long stage) {
-        return node.views().ownership().filter(now -> now.stage() == stage).isPresent();
+    private void noteInformed(OwnedPartitions mine) {
+        if (informedEpoch > 0 || !(mine.areEnough(read) || bug == PlantedRepairBug.COLLECT_BEFORE_READING_REFERENCES)) {
+            return;
+        }
+        informedView = mine.view();
+        informedEpoch = mine.view().epoch();
+        pair(Topic.TAKE_REFERENCES, mine.shared(), peer -> false);
+        WireWriter out = new WireWriter();
+        mine.view().write(out);
+        // If this write fails, the node only asks again after its next start.
+        node.store().write(tables -> {
+            tables.putSetting(INFORMED_VIEW, out.toBytes());
+            return true;
+        });
     }
 
-    private void end(Peer peer, DigestComparison comparison, @Nullable Throwable failure) {
-        ImportResult imported = comparison.imported();
+    private Optional<Priority> priorityOf(ChunkId chunk) {
+        return Optional.ofNullable(gaining).flatMap(mine -> mine.priorityOf(chunk));
+    }
+
+    /** Finds the partitions of others on this disk by their roots: lost ones, and those that fast writes have left here. */
+    private void searchForeign(OwnedPartitions mine) {
+        searchDueNanos = loop.nanoTime() + Math.max(searchEveryNanos, CHECK_EVERY.toNanos());
+        List<Topic> topics = node.isDraining(mine.view())
+                ? List.of(Topic.GIVE_REFERENCES, Topic.GIVE_REGISTERS)
+                : List.of(Topic.GIVE_REFERENCES);
+        loop.when(
+                node.store().read(tables -> Maps.toMap(topics, topic -> held(tables, topic, mine))),
+                (held, failure) -> {
+                    if (held == null) {
+                        searchDueNanos = loop.nanoTime() + CHECK_EVERY.toNanos();
+                    } else if (mine.equals(owned)) {
+                        held.forEach((topic, partitions) ->
+                                pair(topic, node.byOwner(mine.view(), partitions), peer -> true));
+                        searched = true;
+                        advance();
+                    }
+                });
+    }
+
+    private static BitSet held(Store.Snapshot tables, Topic topic, OwnedPartitions mine) {
+        BitSet held = new BitSet();
+        DigestServer.roots(tables, topic.kind, mine.foreign()).keySet().forEach(held::set);
+        return held;
+    }
+
+    private void compare(OwnedPartitions mine, long stage, Pairing pairing) {
+        DigestClient client = new DigestClient(node.rpc(), pairing.peer, stage);
+        DigestComparison comparison = new DigestComparison(
+                node, client, registers, references, pairing.topic, () -> node.isIn(stage) && mayRun(pairing));
+        running = comparison;
+        pairing.begin();
+        loop.when(comparison.run(pairing.partitions), (done, failure) -> {
+            running = null;
+            if (failure != null) {
+                log.debug("comparison with {} ended early and will be repeated: {}", pairing.peer, failure.toString());
+                pairing.failed();
+            } else if (mine.equals(owned)) {
+                pairing.succeeded(comparison);
+                if (pairing.topic == Topic.TAKE_REFERENCES && read.add(pairing.peer)) {
+                    noteInformed(mine);
+                }
+            }
+            countInRound(pairing.peer, comparison);
+            advance();
+        });
+    }
+
+    private void countInRound(NodeId peer, DigestComparison comparison) {
+        int taken = comparison.imported().taken();
+        if (taken > 0) {
+            log.info("imported {} registers and references from {} that this node lacked", taken, peer);
+        }
         roundBytes += comparison.bytes();
         roundMissing += comparison.missing();
-        if (imported.taken() > 0) {
-            log.info("imported {} registers and references from {} that this node lacked", imported.taken(), peer.id);
-        }
-        if (failure != null) {
-            log.debug("comparison with {} ended early and will be repeated: {}", peer.id, failure.toString());
-        }
-        boolean soon = failure != null || (imported.retry() > 0 && (imported.taken() > 0 || !peer.hurried));
-        peer.hurried = soon;
-        long pause = soon
-                ? SOON.toNanos()
-                : PERIOD.toNanos() * 9 / 10 + loop.random().nextLong(PERIOD.toNanos() / 5);
-        peer.dueNanos =
-                loop.nanoTime() + (failure instanceof ComparisonStoppedException ? COPIES_QUEUED.toNanos() : pause);
-        if (failure == null) {
-            peer.compared = true;
-            roundDone.add(peer.id);
-            endRound();
-        }
-    }
-
-    private void endRound() {
-        boolean over = peers.values().stream().allMatch(peer -> !peer.reachable || roundDone.contains(peer.id));
-        if (over) {
+        if (pairings.values().stream().allMatch(pairing -> !pairing.reachable || pairing.doneInRound)) {
             lastFinished = Optional.of(Instant.ofEpochMilli(loop.wallMillis()));
-            roundDone.clear();
+            pairings.values().forEach(pairing -> pairing.doneInRound = false);
             roundBytes = 0;
             roundMissing = 0;
         }
     }
 
-    /** Counts partitions, once for each other owner, and the bytes of requests and answers. */
+    /** Counts partitions, once for each peer and topic, and the bytes of requests and answers. */
     @Override
     public JobProgress progress() {
-        DigestComparison now = running;
-        long total = peers.values().stream()
-                .mapToLong(peer -> peer.shared.cardinality())
-                .sum();
-        long done = peers.values().stream()
-                .filter(peer -> roundDone.contains(peer.id))
-                .mapToLong(peer -> peer.shared.cardinality())
-                .sum();
-        long bytes = roundBytes + (now == null ? 0 : now.bytes());
-        JobProgress.State state =
-                paused ? JobProgress.State.PAUSED : now == null ? JobProgress.State.WAITING : JobProgress.State.RUNNING;
-        return new JobProgress(
-                RepairJob.ANTI_ENTROPY,
-                state,
-                done,
-                total,
-                bytes,
-                bytes,
-                0,
-                roundMissing + (now == null ? 0 : now.missing()),
-                lastFinished);
+        long total = 0;
+        long done = 0;
+        for (Pairing pairing : pairings.values()) {
+            total += pairing.partitions.cardinality();
+            done += pairing.doneInRound ? pairing.partitions.cardinality() : 0;
+        }
+        long bytes = roundBytes + (running == null ? 0 : running.bytes());
+        long found = roundMissing + (running == null ? 0 : running.missing());
+        JobProgress.State active = running == null ? JobProgress.State.WAITING : JobProgress.State.RUNNING;
+        JobProgress.State state = paused ? JobProgress.State.PAUSED : active;
+        return new JobProgress(RepairJob.ANTI_ENTROPY, state, done, total, bytes, bytes, 0, found, lastFinished);
     }
 
     @Override
     public void startNow() {
-        paused = false;
-        peers.values().forEach(peer -> peer.dueNanos = loop.nanoTime());
-        check();
+        searchDueNanos = loop.nanoTime();
+        pairings.values().forEach(pairing -> pairing.dueNanos = loop.nanoTime());
+        resume();
     }
 
     @Override
@@ -294,6 +366,6 @@ public final class AntiEntropy implements PausableJob {
     @Override
     public void resume() {
         paused = false;
-        check();
+        advance();
     }
 }

@@ -1,7 +1,7 @@
 package io.keplerfs.repair;
 
 /**
- * Ends a {@link DigestComparison} early, because ownership has moved, the job was paused or enough was found. {@link AntiEntropy}
+ * Ends a {@link DigestComparison} early, because ownership has moved or the job was paused. {@link AntiEntropy}
  * repeats it later.
  */
 final class ComparisonStoppedException extends RuntimeException {

@@ -6,6 +6,7 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,9 @@ import org.slf4j.LoggerFactory;
  * <p>It queues the hint itself and does not rely on read repair, which queues nothing while the queue is long.
  */
 final class CopyRecovery {
+    /** Limit for copies that are queued for this node, so that the queue stays short. */
+    static final int MAX_HINTS = 1_000;
+
     private static final Logger log = LoggerFactory.getLogger(CopyRecovery.class);
 
     private final RepairContext node;
@@ -53,7 +57,7 @@ final class CopyRecovery {
                 outcome.complete(Outcome.NOT_LOST);
             } else if (lack.pins().isEmpty() || !ownsChunk(ownership, lost.id())) {
                 outcome.complete(Outcome.NOT_NEEDED);
-            } else if (lack.queued() >= AntiEntropyImport.MAX_HINTS) {
+            } else if (lack.queued() >= MAX_HINTS) {
                 outcome.complete(Outcome.RETRY_LATER);
             } else {
                 findAndQueue(
@@ -70,7 +74,7 @@ final class CopyRecovery {
     /**
      * @param isLost whether the copy is still in quarantine, or was not verified since a read error
      * @param pins live references to the chunk
-     * @param queued copies queued for this node, counted up to {@link AntiEntropyImport#MAX_HINTS}
+     * @param queued copies queued for this node, counted up to {@link #MAX_HINTS}
      */
     private record Lack(boolean isLost, List<Pin> pins, int queued) {}
 
@@ -79,8 +83,12 @@ final class CopyRecovery {
                 .filter(row -> row.state() == ChunkRow.State.QUARANTINE
                         || (row.state() == ChunkRow.State.LIVE && tables.verifiedMillis(chunk) == 0))
                 .isPresent();
-        int queued = tables.due(node.self(), Long.MAX_VALUE, AntiEntropyImport.MAX_HINTS)
-                .size();
+        // The planned moves of a new owner must not hold up the recovery.
+        int queued = Priority.copies().stream()
+                .filter(priority -> priority != Priority.MOVE)
+                .mapToInt(priority -> tables.due(node.self(), priority, Long.MAX_VALUE, MAX_HINTS)
+                        .size())
+                .sum();
         return new Lack(isLost, tables.pins(chunk), queued);
     }
 

@@ -18,7 +18,7 @@ public final class CopyReporter {
     private final RepairContext node;
     private final ReplicationQueue queue;
     private final Bandwidth bandwidth;
-    private final RedundancyCheck redundancy;
+    private final AntiEntropy antiEntropy;
     private @Nullable CompletableFuture<Sums> sums;
     private long nextReadNanos;
 
@@ -26,11 +26,11 @@ public final class CopyReporter {
 
     private record Findings(long checkedEpoch, long damagedChunks, boolean rebalancing) {}
 
-    public CopyReporter(RepairContext node, ReplicationQueue queue, Bandwidth bandwidth, RedundancyCheck redundancy) {
+    public CopyReporter(RepairContext node, ReplicationQueue queue, Bandwidth bandwidth, AntiEntropy antiEntropy) {
         this.node = node;
         this.queue = queue;
         this.bandwidth = bandwidth;
-        this.redundancy = redundancy;
+        this.antiEntropy = antiEntropy;
     }
 
     /** The sums of a long queue can be some seconds old. Whether anything is missing is always fresh. */
@@ -47,16 +47,17 @@ public final class CopyReporter {
                                 queued.hints(),
                                 cap,
                                 queue.copiesPaused(),
-                                node.handoff().bytesPerSecond()));
+                                node.handoff().bytesPerSecondTo(),
+                                node.handoff().bytesPerSecondFrom()));
     }
 
     private CompletableFuture<Findings> findings() {
         long epoch = node.settledView().map(View::epoch).orElse(0L);
         // Searches fill the queue, so they must have ended before an empty queue proves anything.
-        boolean searched = redundancy.runningSearch(epoch).isEmpty();
+        boolean searched = antiEntropy.comparedEpoch() == epoch;
         return queue.owes()
                 .thenCompose(owes -> node.store().read(tables -> {
-                    boolean rebalancing = ChunkHandoff.isRebalancing(tables);
+                    boolean rebalancing = tables.isQueued(ChunkHandoff.MOVE);
                     return new Findings(
                             searched && !owes && !rebalancing ? epoch : 0, tables.damagedChunks(), rebalancing);
                 }));

@@ -1,17 +1,19 @@
 package io.keplerfs.repair;
 
 import io.keplerfs.repair.DigestMessages.CellItems;
-import io.keplerfs.repair.DigestMessages.DifferingPartitions;
+import io.keplerfs.repair.DigestMessages.Lacking;
 import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
-import io.keplerfs.repair.DigestMessages.Roots;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
+import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
@@ -19,23 +21,30 @@ import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Requests digests and rows from one other owner. Thread-safe.
+ * Requests digests and rows from one other node. Thread-safe.
  *
- * <p>A request fails with {@link ComparisonStoppedException} if that owner is in another stage.
+ * <p>A request fails with {@link ComparisonStoppedException} if that node is in another stage.
  */
 final class DigestClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** Time to hash the chunks of one request, or to ask the registers of its references. */
+    private static final Duration SLOW_TIMEOUT = Duration.ofSeconds(30);
 
     private final Rpc rpc;
     private final NodeId peer;
     private final long stage;
     private final AtomicLong bytes = new AtomicLong();
+    private volatile boolean informed = true;
 
     DigestClient(Rpc rpc, NodeId peer, long stage) {
         this.rpc = rpc;
@@ -48,16 +57,27 @@ final class DigestClient {
         return bytes.get();
     }
 
-    CompletableFuture<DifferingPartitions> roots(Roots mine) {
-        WireWriter out = DigestMessages.question(DigestMessages.ROOTS, stage);
-        mine.write(out);
-        return ask(out, DifferingPartitions::read);
+    NodeId peer() {
+        return peer;
+    }
+
+    long stage() {
+        return stage;
+    }
+
+    /** Whether the peer gave all its answers with the references of the owners before it, for the view of this stage. */
+    boolean wasInformed() {
+        return informed;
+    }
+
+    CompletableFuture<SortedMap<Integer, Digest>> roots(DigestKind kind, BitSet partitions) {
+        return ask(
+                DigestMessages.writePartitions(question(DigestMessages.ROOTS, kind), partitions),
+                DigestMessages::readSums);
     }
 
     CompletableFuture<List<List<Digest>>> cells(DigestKind kind, List<Integer> partitions) {
-        WireWriter out = DigestMessages.question(DigestMessages.CELLS, stage)
-                .u8(kind.code())
-                .list(partitions, WireWriter::uint);
+        WireWriter out = question(DigestMessages.CELLS, kind).list(partitions, WireWriter::uint);
         return ask(out, in -> {
             List<List<Digest>> cells = new ArrayList<>();
             partitions.forEach(partition -> cells.add(DigestMessages.readCells(in)));
@@ -65,9 +85,8 @@ final class DigestClient {
         });
     }
 
-    CompletableFuture<CellItems> items(DigestKind kind, List<DigestCell> cells, Digest after) {
-        WireWriter out = DigestMessages.question(DigestMessages.ITEMS, stage)
-                .u8(kind.code())
+    CompletableFuture<CellItems> items(List<DigestCell> cells, Digest after) {
+        WireWriter out = question(DigestMessages.ITEMS, DigestKind.REGISTERS)
                 .list(cells, (writer, cell) -> writer.uint(cell.index()));
         DigestMessages.write(out, after);
         return ask(out, in -> {
@@ -83,26 +102,56 @@ final class DigestClient {
     }
 
     CompletableFuture<List<RegisterEntry>> registers(List<MissingItems> wanted) {
-        return rows(DigestMessages.REGISTERS, wanted, RegisterEntry::read);
+        WireWriter out = question(DigestMessages.REGISTERS, DigestKind.REGISTERS);
+        return ask(out.list(wanted, (writer, each) -> each.write(writer)), in -> in.list(RegisterEntry::read));
     }
 
-    CompletableFuture<List<ReferenceEntry>> chunks(List<MissingItems> wanted) {
-        return rows(DigestMessages.CHUNKS, wanted, ReferenceEntry::read);
+    CompletableFuture<List<ReferenceEntry>> references(List<DigestCell> cells, @Nullable Reference cursor) {
+        WireWriter out = question(DigestMessages.REFERENCES, DigestKind.CHUNKS);
+        out.list(cells, (writer, cell) -> writer.uint(cell.index())).bool(cursor != null);
+        if (cursor != null) {
+            DigestMessages.writeReference(out, cursor);
+        }
+        return ask(out, in -> in.list(ReferenceEntry::read));
     }
 
-    private <T> CompletableFuture<List<T>> rows(int question, List<MissingItems> wanted, Function<WireReader, T> row) {
-        WireWriter out = DigestMessages.question(question, stage).list(wanted, (writer, each) -> each.write(writer));
-        return ask(out, in -> in.list(row));
+    /** Has an owner {@linkplain ReferenceRepair#take take} these references. */
+    CompletableFuture<Lacking> offer(List<ReferenceEntry> entries) {
+        WireWriter out = question(DigestMessages.OFFER, DigestKind.CHUNKS);
+        return ask(out.list(entries, (writer, each) -> each.write(writer)), Lane.CONTROL, SLOW_TIMEOUT, Lacking::read);
+    }
+
+    /** Has an owner {@linkplain ReferenceRepair#verify verify} its copies. */
+    CompletableFuture<Lacking> verify(List<ChunkRow> chunks, boolean hash) {
+        WireWriter out = question(DigestMessages.VERIFY, DigestKind.CHUNKS).bool(hash);
+        out.list(chunks, (writer, chunk) -> writer.chunk(chunk.id()).uint(chunk.sizeBytes()));
+        return ask(out, Lane.BULK, SLOW_TIMEOUT, Lacking::read);
+    }
+
+    private WireWriter question(int question, DigestKind kind) {
+        return new WireWriter()
+                .u8(MessageKind.COMPARE.code())
+                .u8(question)
+                .int64(stage)
+                .u8(kind.code());
     }
 
     private <T> CompletableFuture<T> ask(WireWriter question, Function<WireReader, T> answer) {
+        return ask(question, Lane.CONTROL, TIMEOUT, answer);
+    }
+
+    private <T> CompletableFuture<T> ask(
+            WireWriter question, Lane lane, Duration timeout, Function<WireReader, T> answer) {
         ByteBuffer head = question.toBuffer();
         bytes.addAndGet(head.remaining());
-        return rpc.call(peer, Lane.CONTROL, Message.of(head), TIMEOUT).thenApply(message -> {
+        return rpc.call(peer, lane, Message.of(head), timeout).thenApply(message -> {
             bytes.addAndGet(message.head().remaining());
             WireReader in = new WireReader(message.head());
             if (in.u8() == DigestMessages.OTHER_STAGE) {
                 throw new ComparisonStoppedException(peer + " is not in stage " + stage);
+            }
+            if (in.int64() != stage / 2) {
+                informed = false;
             }
             T read = answer.apply(in);
             in.end();

@@ -1,160 +1,189 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Sets;
 import io.keplerfs.loop.Loop;
-import io.keplerfs.repair.AntiEntropyImport.ImportResult;
 import io.keplerfs.repair.DigestMessages.CellItems;
-import io.keplerfs.repair.DigestMessages.DifferingPartitions;
 import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
-import io.keplerfs.repair.DigestMessages.Roots;
+import io.keplerfs.repair.RegisterRepair.ImportResult;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.Iterator;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the registers and references that another owner has and this node lacks, and imports them. Confined to the loop.
+ * Compares some partitions with one peer, and brings the receiving side what it lacks. Runs one step at a time.
  *
- * <p>It compares the partitions that both nodes own, from coarse to fine, as in a Merkle tree: first the roots of all partitions,
- * then the cells of those that differ, then the items of those cells. At last it fetches the rows that are missing here. The other
- * owner finds what is missing there with its own comparison.
+ * <p>It goes from coarse to fine, as in a Merkle tree: first the roots of the partitions, then the cells of those that differ. Of
+ * these cells it sends all references, because a cell has few. Of registers it compares the hashes first, and sends the missing rows.
  *
- * <p>It sends one request at a time and pauses after every batch of rows.
+ * <p>Writes may go on meanwhile. A comparison meets every item that exists from its beginning to its end.
  */
 final class DigestComparison {
-    /** Between two batches of rows, so that at most 4,000 rows a second compete with requests. */
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    /** At most 4,000 rows a second compete with requests. */
+    private static final Duration PAUSE_PER_ROW = Duration.ofNanos(250_000);
 
     private static final Logger log = LoggerFactory.getLogger(DigestComparison.class);
+
+    /** What is compared, and in which direction. An owner takes, and any other node gives. */
+    enum Topic {
+        TAKE_REFERENCES(DigestKind.CHUNKS, false),
+        GIVE_REFERENCES(DigestKind.CHUNKS, true),
+        TAKE_REGISTERS(DigestKind.REGISTERS, false),
+        GIVE_REGISTERS(DigestKind.REGISTERS, true);
+
+        final DigestKind kind;
+        final boolean gives;
+
+        Topic(DigestKind kind, boolean gives) {
+            this.kind = kind;
+            this.gives = gives;
+        }
+    }
 
     private final Loop loop;
     private final Store store;
     private final DigestClient client;
-    private final AntiEntropyImport importer;
-    private final Scope scope;
+    private final RegisterRepair registers;
+    private final ReferenceRepair references;
+    private final Topic topic;
+    private final BooleanSupplier goesOn;
+
     /** Written by one step at a time on any thread, read on the loop. */
     private volatile ImportResult imported = ImportResult.NOTHING;
 
     private final AtomicLong missing = new AtomicLong();
-    /** Partitions that have been recounted, by their first cell. */
-    private final Set<DigestCell> recounted = ConcurrentHashMap.newKeySet();
+    private final Multiset<Integer> lacking = ConcurrentHashMultiset.create();
+    private final Set<Integer> recounted = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Says which partitions are compared, and for how long.
-     *
-     * @param stage of the ownership, which has settled
-     * @param shared whether both nodes own a partition
-     * @param withChunks whether this node has read the references of the owners before it
-     * @param goesOn whether the stage is still current and the job is not paused
-     */
-    record Scope(long stage, IntPredicate shared, boolean withChunks, BooleanSupplier goesOn) {}
-
-    DigestComparison(Loop loop, Store store, DigestClient client, AntiEntropyImport importer, Scope scope) {
-        this.loop = loop;
-        this.store = store;
+    /** @param goesOn whether the stage is still current and the job is not paused */
+    DigestComparison(
+            RepairContext node,
+            DigestClient client,
+            RegisterRepair registers,
+            ReferenceRepair references,
+            Topic topic,
+            BooleanSupplier goesOn) {
+        this.loop = node.loop();
+        this.store = node.store();
         this.client = client;
-        this.importer = importer;
-        this.scope = scope;
+        this.registers = registers;
+        this.references = references;
+        this.topic = topic;
+        this.goesOn = goesOn;
     }
 
     ImportResult imported() {
         return imported;
     }
 
-    /** Number of items that the other owner had and this node lacked. */
+    /** Number of items that the peer had and this node lacked. */
     long missing() {
         return missing.get();
+    }
+
+    /** The partition of each chunk and register that the peer was given and does not have yet. */
+    Multiset<Integer> lacking() {
+        return lacking;
     }
 
     long bytes() {
         return client.bytes();
     }
 
-    /** Fails if the other owner does not answer or the stage has ended. */
-    CompletableFuture<Void> run() {
-        List<Integer> starts = IntStream.iterate(
-                        0, from -> from < DigestCell.PARTITIONS, from -> from + DigestMessages.ROOTS_PER_MESSAGE)
-                .boxed()
+    boolean peerWasInformed() {
+        return client.wasInformed();
+    }
+
+    /** Fails if the peer does not answer or the stage has ended. */
+    CompletableFuture<Void> run(BitSet partitions) {
+        return client.roots(topic.kind, partitions)
+                .thenCombine(
+                        store.read(tables -> DigestServer.roots(tables, topic.kind, partitions)),
+                        (theirs, mine) -> Sets.union(theirs.keySet(), mine.keySet()).stream()
+                                .filter(partition -> partitions.get(partition)
+                                        && !Objects.equals(theirs.get(partition), mine.get(partition)))
+                                .sorted()
+                                .toList())
+                .thenCompose(differing -> inBatches(differing, DigestMessages.MAX_PARTITIONS, this::compareCells));
+    }
+
+    private CompletableFuture<Void> compareCells(List<Integer> partitions) {
+        return client.cells(topic.kind, partitions)
+                .thenCompose(theirs -> store.read(tables -> differingCells(tables, partitions, theirs)))
+                .thenCompose(differing -> inBatches(
+                        differing,
+                        DigestMessages.MAX_CELLS,
+                        cells -> topic.kind == DigestKind.CHUNKS
+                                ? sendReferences(cells)
+                                : compareItems(cells, Digest.ZERO)));
+    }
+
+    private List<DigestCell> differingCells(
+            Store.Snapshot tables, List<Integer> partitions, List<List<Digest>> theirs) {
+        List<DigestCell> differing = new ArrayList<>();
+        for (int i = 0; i < partitions.size(); i++) {
+            int partition = partitions.get(i);
+            List<Digest> mine = tables.digestCells(topic.kind, partition);
+            checkSum(
+                    partition,
+                    mine,
+                    tables.digests(topic.kind, partition, partition + 1).getOrDefault(partition, Digest.ZERO));
+            for (int number = 0; number < mine.size(); number++) {
+                if (!mine.get(number).equals(theirs.get(i).get(number))) {
+                    DigestCell cell = new DigestCell(topic.kind, partition, number);
+                    differing.add(cell);
+                    if (topic == Topic.TAKE_REFERENCES) {
+                        checkReferences(tables, cell, mine.get(number));
+                    }
+                }
+            }
+        }
+        return differing;
+    }
+
+    /** Leaves out the cells of content that very many files share. */
+    private void checkReferences(Store.Snapshot tables, DigestCell cell, Digest sum) {
+        List<Digest> items = tables.referencesIn(cell, null, DigestMessages.MAX_ITEMS).stream()
+                .map(each -> Digest.of(each.chunk(), each.pin().upload(), tables.isLive(each.chunk())))
                 .toList();
-        return each(starts, from -> range(from, from + DigestMessages.ROOTS_PER_MESSAGE));
-    }
-
-    private CompletableFuture<Void> range(int from, int to) {
-        return store.read(tables -> new Roots(
-                        from,
-                        to,
-                        shared(tables.digests(DigestKind.REGISTERS, from, to)),
-                        shared(tables.digests(DigestKind.CHUNKS, from, to))))
-                .thenCompose(client::roots)
-                .thenCompose(this::differing);
-    }
-
-    private SortedMap<Integer, Digest> shared(SortedMap<Integer, Digest> sums) {
-        sums.keySet().removeIf(partition -> !scope.shared().test(partition));
-        return sums;
-    }
-
-    private CompletableFuture<Void> differing(DifferingPartitions differing) {
-        CompletableFuture<Void> registers = each(
-                batches(differing.registers(), DigestMessages.MAX_PARTITIONS),
-                partitions -> cells(DigestKind.REGISTERS, partitions));
-        List<Integer> chunks = scope.withChunks() ? differing.chunks() : List.of();
-        return registers.thenCompose(done -> each(
-                batches(chunks, DigestMessages.MAX_PARTITIONS), partitions -> cells(DigestKind.CHUNKS, partitions)));
-    }
-
-    private CompletableFuture<Void> cells(DigestKind kind, List<Integer> partitions) {
-        return client.cells(kind, partitions)
-                .thenCompose(theirs -> store.read(tables -> {
-                            List<DigestCell> differing = new ArrayList<>();
-                            for (int i = 0; i < partitions.size(); i++) {
-                                int partition = partitions.get(i);
-                                List<Digest> mine = tables.digestCells(kind, partition);
-                                checkRoot(tables, kind, partition, mine);
-                                for (int number = 0; number < mine.size(); number++) {
-                                    if (!mine.get(number).equals(theirs.get(i).get(number))) {
-                                        differing.add(new DigestCell(kind, partition, number));
-                                    }
-                                }
-                            }
-                            return differing;
-                        })
-                        .thenCompose(differing -> each(
-                                batches(differing, DigestMessages.MAX_CELLS),
-                                cells -> items(kind, cells, Digest.ZERO))));
-    }
-
-    /** Recounts a root that is not the sum of its cells. A comparison of cells would never find that. */
-    private void checkRoot(Store.Snapshot tables, DigestKind kind, int partition, List<Digest> cells) {
-        Digest root = tables.digests(kind, partition, partition + 1).getOrDefault(partition, Digest.ZERO);
-        if (!cells.stream().reduce(Digest.ZERO, Digest::plus).equals(root)) {
-            recount(kind, partition);
+        if (items.size() < DigestMessages.MAX_ITEMS) {
+            checkSum(cell.partition(), items, sum);
         }
     }
 
-    private void recount(DigestKind kind, int partition) {
-        if (!recounted.add(new DigestCell(kind, partition, 0))) {
-            return;
+    /** Recounts the partition if a digest is not the sum of its parts. It would differ from that of the peer for ever. */
+    private void checkSum(int partition, List<Digest> parts, Digest sum) {
+        if (!parts.stream().reduce(Digest.ZERO, Digest::plus).equals(sum) && recounted.add(partition)) {
+            log.warn(
+                    "the digest of {} in partition {} is not the sum of its rows; recounting it",
+                    topic.kind,
+                    partition);
+            loop.execute(() -> recount(new DigestCell(topic.kind, partition, 0)));
         }
-        log.warn("the digest of {} in partition {} is not the sum of its rows; recounting it", kind, partition);
-        recount(new DigestCell(kind, partition, 0));
     }
 
     /** Recounts one cell per transaction, so that other writes wait for one cell at most. */
@@ -168,166 +197,128 @@ final class DigestComparison {
         });
     }
 
-    private CompletableFuture<Void> items(DigestKind kind, List<DigestCell> cells, Digest after) {
-        return client.items(kind, cells, after)
-                .thenCompose(theirs -> store.read(tables -> missing(tables, cells, after, theirs))
-                        .thenCompose(missingItems -> each(batches(missingItems), batch -> take(kind, batch)))
-                        .thenCompose(done -> {
-                            List<List<Digest>> answered = theirs.cells();
-                            int last = answered.size() - 1;
-                            List<DigestCell> rest =
-                                    cells.subList(theirs.partial() ? last : answered.size(), cells.size());
-                            Digest next = theirs.partial()
-                                    ? answered.get(last).get(answered.get(last).size() - 1)
-                                    : Digest.ZERO;
-                            return rest.isEmpty()
-                                    ? CompletableFuture.<Void>completedFuture(null)
-                                    : each(List.of(rest), more -> items(kind, more, next));
+    private CompletableFuture<Void> sendReferences(List<DigestCell> cells) {
+        return Pages.forEach(
+                loop,
+                DigestMessages.MAX_ROWS,
+                ReferenceEntry::reference,
+                cursor -> topic.gives
+                        ? store.read(tables -> references.page(tables, cells, cursor))
+                        : client.references(cells, cursor),
+                page -> (topic.gives ? giveReferences(page) : takeReferences(page))
+                        .thenCompose(done -> pause(page.size())));
+    }
+
+    private CompletableFuture<Void> takeReferences(List<ReferenceEntry> page) {
+        return references.take(client.peer(), page).thenAccept(done -> {
+            imported = imported.plus(done.counts());
+            missing.addAndGet(Math.max(done.counts().taken(), done.lacking().size()));
+        });
+    }
+
+    private CompletableFuture<Void> giveReferences(List<ReferenceEntry> page) {
+        return client.offer(page)
+                .thenAccept(answer -> answer.chunks()
+                        .forEach(chunk -> lacking.add(DigestCell.of(chunk).partition())));
+    }
+
+    private CompletableFuture<Void> compareItems(List<DigestCell> cells, Digest after) {
+        return client.items(cells, after).thenCompose(theirs -> {
+            int answered = theirs.cells().size();
+            List<DigestCell> rest = cells.subList(theirs.partial() ? answered - 1 : answered, cells.size());
+            Digest next = theirs.partial() ? Collections.max(theirs.cells().get(answered - 1)) : Digest.ZERO;
+            return store.read(tables -> missingItems(tables, cells, after, theirs))
+                    .thenCompose(items -> {
+                        missing.addAndGet(topic.gives ? 0 : items.size());
+                        return inBatches(items, DigestMessages.MAX_ROWS, this::sendRegisters);
+                    })
+                    .thenCompose(done -> inBatches(rest, DigestMessages.MAX_CELLS, more -> compareItems(more, next)));
+        });
+    }
+
+    private record Item(DigestCell cell, Digest digest) {}
+
+    /** The items that the receiving side lacks, as far as the answer reaches. */
+    private List<Item> missingItems(Store.Snapshot tables, List<DigestCell> cells, Digest after, CellItems answer) {
+        List<Item> items = new ArrayList<>();
+        for (int i = 0; i < answer.cells().size(); i++) {
+            DigestCell cell = cells.get(i);
+            List<Digest> all = DigestServer.digests(tables, cell);
+            checkSum(
+                    cell.partition(),
+                    all,
+                    tables.digestCells(cell.kind(), cell.partition()).get(cell.number()));
+            NavigableSet<Digest> theirs = new TreeSet<>(answer.cells().get(i));
+            NavigableSet<Digest> mine = new TreeSet<>(all).tailSet(i == 0 ? after : Digest.ZERO, false);
+            if (answer.partial() && i == answer.cells().size() - 1) {
+                mine = mine.headSet(theirs.last(), true);
+            }
+            (topic.gives ? Sets.difference(mine, theirs) : Sets.difference(theirs, mine))
+                    .forEach(digest -> items.add(new Item(cell, digest)));
+        }
+        return items;
+    }
+
+    private CompletableFuture<Void> sendRegisters(List<Item> items) {
+        Map<DigestCell, List<Digest>> byCell = new LinkedHashMap<>();
+        items.forEach(item ->
+                byCell.computeIfAbsent(item.cell(), first -> new ArrayList<>()).add(item.digest()));
+        List<MissingItems> wanted = byCell.entrySet().stream()
+                .map(cell -> new MissingItems(cell.getKey(), cell.getValue()))
+                .toList();
+        return (topic.gives ? giveRegisters(wanted) : takeRegisters(wanted)).thenCompose(rows -> {
+            Set<Digest> sent = rows.stream().map(RegisterEntry::digest).collect(Collectors.toSet());
+            // Some values did not fit into the answer. If none came, all have changed meanwhile.
+            List<Item> rest = items.stream()
+                    .filter(item -> !sent.isEmpty() && !sent.contains(item.digest()))
+                    .toList();
+            return pause(rows.size())
+                    .thenCompose(over -> inBatches(rest, DigestMessages.MAX_ROWS, this::sendRegisters));
+        });
+    }
+
+    private CompletableFuture<List<RegisterEntry>> takeRegisters(List<MissingItems> wanted) {
+        Set<Digest> asked =
+                wanted.stream().flatMap(each -> each.items().stream()).collect(Collectors.toSet());
+        return client.registers(wanted)
+                .thenApply(rows -> rows.stream()
+                        .filter(row -> asked.contains(row.digest()))
+                        .toList())
+                .thenCompose(
+                        rows -> registers.importRegisters(client.stage(), rows).thenApply(done -> {
+                            imported = imported.plus(done);
+                            return rows;
                         }));
     }
 
-    /** Returns the items that the other owner has and this node lacks. */
-    private List<MissingItems> missing(Store.Snapshot tables, List<DigestCell> cells, Digest after, CellItems theirs) {
-        List<MissingItems> missingItems = new ArrayList<>();
-        for (int i = 0; i < theirs.cells().size(); i++) {
-            List<Digest> mine = DigestServer.digests(tables, cells.get(i));
-            Set<Digest> known = new HashSet<>(mine);
-            List<Digest> lacking = theirs.cells().get(i).stream()
-                    .filter(item -> !known.contains(item))
-                    .toList();
-            if (!lacking.isEmpty()) {
-                missingItems.add(new MissingItems(cells.get(i), lacking));
-            }
-            boolean whole = (i > 0 || after.isZero())
-                    && !(theirs.partial() && i == theirs.cells().size() - 1);
-            if (whole && mine.equals(theirs.cells().get(i))) {
-                checkCell(tables, cells.get(i), mine);
-            }
-        }
-        return missingItems;
+    private CompletableFuture<List<RegisterEntry>> giveRegisters(List<MissingItems> wanted) {
+        return store.read(tables -> DigestServer.registers(tables, wanted))
+                .thenCompose(rows -> CompletableFuture.allOf(
+                                rows.stream().map(this::giveRegister).toArray(CompletableFuture[]::new))
+                        .thenApply(all -> rows));
     }
 
-    /** Recounts a cell if its sum is wrong. Its digest differs although its items do not, unless a write came in between. */
-    private void checkCell(Store.Snapshot tables, DigestCell cell, List<Digest> items) {
-        Digest sum = tables.digestCells(cell.kind(), cell.partition()).get(cell.number());
-        if (!items.stream().reduce(Digest.ZERO, Digest::plus).equals(sum)) {
-            recount(cell.kind(), cell.partition());
-        }
+    private CompletableFuture<Void> giveRegister(RegisterEntry row) {
+        return registers
+                .give(client.stage(), row, client.peer())
+                .thenAccept(has -> lacking.add(DigestCell.of(row.key()).partition(), has ? 0 : 1));
     }
 
-    private CompletableFuture<Void> take(DigestKind kind, List<MissingItems> batch) {
-        int asked = batch.stream().mapToInt(each -> each.items().size()).sum();
-        missing.addAndGet(asked);
-        CompletableFuture<List<MissingItems>> rest =
-                kind == DigestKind.REGISTERS ? takeRegisters(batch) : takeChunks(batch);
-        return rest.thenCompose(left -> {
-            int unanswered = left.stream().mapToInt(each -> each.items().size()).sum();
-            CompletableFuture<Void> pause = new CompletableFuture<>();
-            loop.schedule(PAUSE, () -> pause.complete(null));
-            // Some values did not fit into the answer. If none arrived, all have changed at the other owner.
-            boolean more = unanswered > 0 && unanswered < asked;
-            missing.addAndGet(more ? -unanswered : 0);
-            return more ? pause.thenCompose(go -> each(List.of(left), again -> take(kind, again))) : pause;
+    private <T> CompletableFuture<Void> inBatches(
+            List<T> items, int size, Function<List<T>, CompletableFuture<Void>> work) {
+        return loop.forEach(Lists.partition(items, size), batch -> {
+            requireGoingOn();
+            return work.apply(batch);
         });
     }
 
-    private CompletableFuture<List<MissingItems>> takeRegisters(List<MissingItems> batch) {
-        return client.registers(batch).thenCompose(rows -> {
-            List<RegisterEntry> asked =
-                    rows.stream().filter(row -> isAsked(batch, row.digest())).toList();
-            return importer.importRegisters(scope.stage(), asked)
-                    .thenApply(done -> withoutAnswered(
-                            done,
-                            batch,
-                            asked.stream().map(RegisterEntry::digest).toList()));
-        });
+    private CompletableFuture<Void> pause(int rows) {
+        return loop.elapsed(PAUSE_PER_ROW.multipliedBy(rows)).thenRunAsync(this::requireGoingOn, loop::execute);
     }
 
-    private CompletableFuture<List<MissingItems>> takeChunks(List<MissingItems> batch) {
-        return client.chunks(batch).thenCompose(entries -> {
-            List<ReferenceEntry> asked = entries.stream()
-                    .filter(each -> isAsked(batch, each.digest()))
-                    .toList();
-            return importer.importReferences(scope.stage(), asked)
-                    .thenApply(done -> withoutAnswered(
-                            done,
-                            batch,
-                            asked.stream().map(ReferenceEntry::digest).toList()));
-        });
-    }
-
-    private static boolean isAsked(List<MissingItems> batch, Digest item) {
-        return batch.stream().anyMatch(each -> each.items().contains(item));
-    }
-
-    private List<MissingItems> withoutAnswered(ImportResult done, List<MissingItems> batch, List<Digest> answered) {
-        imported = imported.plus(done);
-        Set<Digest> known = new HashSet<>(answered);
-        return batch.stream()
-                .map(each -> new MissingItems(
-                        each.cell(),
-                        each.items().stream()
-                                .filter(item -> !known.contains(item))
-                                .toList()))
-                .filter(each -> !each.items().isEmpty())
-                .toList();
-    }
-
-    private static <T> List<List<T>> batches(List<T> all, int size) {
-        List<List<T>> batches = new ArrayList<>();
-        for (int from = 0; from < all.size(); from += size) {
-            batches.add(all.subList(from, Math.min(all.size(), from + size)));
-        }
-        return batches;
-    }
-
-    /** Splits the items into batches of at most {@link DigestMessages#MAX_MISSING}. */
-    private static List<List<MissingItems>> batches(List<MissingItems> all) {
-        List<List<MissingItems>> batches = new ArrayList<>();
-        List<MissingItems> batch = new ArrayList<>();
-        int size = 0;
-        for (MissingItems missing : all) {
-            for (Digest item : missing.items()) {
-                boolean sameCell =
-                        !batch.isEmpty() && batch.get(batch.size() - 1).cell().equals(missing.cell());
-                if (!sameCell) {
-                    batch.add(new MissingItems(missing.cell(), new ArrayList<>()));
-                }
-                batch.get(batch.size() - 1).items().add(item);
-                if (++size == DigestMessages.MAX_MISSING) {
-                    batches.add(batch);
-                    batch = new ArrayList<>();
-                    size = 0;
-                }
-            }
-        }
-        if (!batch.isEmpty()) {
-            batches.add(batch);
-        }
-        return batches;
-    }
-
-    /** Starts the work for one item after the other, on the loop, until the scope ends. */
-    private <T> CompletableFuture<Void> each(List<T> items, Function<T, CompletableFuture<Void>> work) {
-        CompletableFuture<Void> all = new CompletableFuture<>();
-        loop.execute(() -> next(items.iterator(), work, all));
-        return all;
-    }
-
-    private <T> void next(Iterator<T> items, Function<T, CompletableFuture<Void>> work, CompletableFuture<Void> all) {
-        if (!items.hasNext()) {
-            all.complete(null);
-        } else if (!scope.goesOn().getAsBoolean()) {
-            all.completeExceptionally(
-                    new ComparisonStoppedException("stage " + scope.stage() + " has ended, or the job was paused"));
-        } else {
-            loop.when(work.apply(items.next()), (done, failure) -> {
-                if (failure != null) {
-                    all.completeExceptionally(failure);
-                } else {
-                    next(items, work, all);
-                }
-            });
+    private void requireGoingOn() {
+        if (!goesOn.getAsBoolean()) {
+            throw new ComparisonStoppedException("stage " + client.stage() + " has ended, or the job was paused");
         }
     }
 }

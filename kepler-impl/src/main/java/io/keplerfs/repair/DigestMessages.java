@@ -1,44 +1,52 @@
 package io.keplerfs.repair;
 
-import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
-import io.keplerfs.spi.Message;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
- * Encodes the messages with which two owners compare their registers and references.
+ * Encodes the messages with which two nodes compare their registers and references.
  *
- * <p>They may name only partitions that both nodes own in the settled view of that stage.
+ * <p>References can be read in any stage. All other questions need both nodes in the same settled stage.
  *
  * <pre>
- * request     u8 kind | u8 question | long stage | rest
- * answer      u8 0 and the rest, or u8 1: that is not the settled stage here
+ * request     u8 kind | u8 question | long stage | u8 digest kind | rest
+ * answer      u8 0 | long epoch in which the node is informed | rest, or u8 1: that is not the settled stage here
  *
- * 0 roots     uint from | uint to | sums of registers | sums of chunks     those of the caller, zeros left out
- *   answer    list of uint partition (registers) | list of uint partition (chunks)     that differ
- * 1 cells     u8 digest kind | list of uint partition, at most 64
+ * 0 roots     list of (uint first partition | uint last)
+ *   answer    list of (uint partition | digest), zeros left out
+ * 1 cells     list of uint partition, at most 64
  *   answer    for each partition: long which of the 64 are not zero, bit 0 = cell 0 | those, by number
- * 2 items     u8 digest kind | list of uint cell, at most 256 | digest after
+ * 2 items     list of uint cell of registers, at most 256 | digest after
  *   answer    list of (list of digest, ascending) | bool partial
  *             of the first cell only those above "after" | if partial, the last cell has more
  * 3 registers list of wanted
  *   answer    list of (register | ballot accepted | bytes value), some of those that are still there
- * 4 chunks    list of wanted
- *   answer    list of (chunk | uint size | reference | long age of its state in ms)
+ * 4 references list of uint cell, ascending, at most 256 | bool has cursor | [ reference ]
+ *   answer    list of entry, 200 unless they are the last ones
+ * 5 offer     list of entry, at most 200
+ *   answer    lacking
+ * 6 verify    bool hash | list of (chunk | uint size), at most 16
+ *   answer    lacking
  *
- * sums        list of (uint partition, digest)
+ * reference   chunk | uuid upload | text bucket | text key | u8 state: 0 INTENT, 1 REF, 2 DROPPED | long since
+ * entry       reference | uint size, 0 without a live copy | bool old
+ * lacking     list of chunk | long hashed bytes
  * wanted      uint cell | list of digest, at most 200 digests in all
  * digest      16 bytes
  * </pre>
@@ -48,13 +56,15 @@ final class DigestMessages {
     static final int CELLS = 1;
     static final int ITEMS = 2;
     static final int REGISTERS = 3;
-    static final int CHUNKS = 4;
+    static final int REFERENCES = 4;
+    static final int OFFER = 5;
+    static final int VERIFY = 6;
 
     static final int FOLLOWS = 0;
     static final int OTHER_STAGE = 1;
 
-    /** Partitions in one message of roots, which takes 140 KB for both kinds. */
-    static final int ROOTS_PER_MESSAGE = 4_096;
+    /** Limit for chunks to verify, which an owner hashes within seconds. */
+    static final int MAX_VERIFIED = 16;
     /** Limit for requested cells, 64 KB of sums. */
     static final int MAX_PARTITIONS = 64;
 
@@ -62,38 +72,24 @@ final class DigestMessages {
     /** Limit for one answer, 256 KB. A larger cell takes several answers. */
     static final int MAX_ITEMS = 16_384;
     /** Limit for the rows of one answer, so that the caller stores them quickly. */
-    static final int MAX_MISSING = 200;
+    static final int MAX_ROWS = 200;
     /** An answer ends after this many bytes of values. */
     static final int MAX_VALUE_BYTES = 1 << 20;
 
+    /** Index is the number on the wire. */
+    private static final List<Reference.State> STATES =
+            List.of(Reference.State.INTENT, Reference.State.REF, Reference.State.DROPPED);
+
     private DigestMessages() {}
 
-    record Roots(int from, int to, SortedMap<Integer, Digest> registers, SortedMap<Integer, Digest> chunks) {
-        Roots {
-            if (from < 0 || to < from || to > DigestCell.PARTITIONS || to - from > ROOTS_PER_MESSAGE) {
-                throw new IllegalArgumentException("roots of partitions " + from + " to " + to);
-            }
-        }
-
+    /** The chunks that an owner needs and has no good copy of, and how much it has hashed to find out. */
+    record Lacking(List<ChunkId> chunks, long hashedBytes) {
         void write(WireWriter out) {
-            out.uint(from).uint(to);
-            writeSums(out, registers);
-            writeSums(out, chunks);
+            out.list(chunks, WireWriter::chunk).int64(hashedBytes);
         }
 
-        static Roots read(WireReader in) {
-            return in.value(() -> new Roots(in.uint(), in.uint(), readSums(in), readSums(in)));
-        }
-    }
-
-    /** Numbers of the partitions that differ. */
-    record DifferingPartitions(List<Integer> registers, List<Integer> chunks) {
-        void write(WireWriter out) {
-            out.list(registers, WireWriter::uint).list(chunks, WireWriter::uint);
-        }
-
-        static DifferingPartitions read(WireReader in) {
-            return new DifferingPartitions(in.list(WireReader::uint), in.list(WireReader::uint));
+        static Lacking read(WireReader in) {
+            return new Lacking(in.list(WireReader::chunk), in.int64());
         }
     }
 
@@ -132,30 +128,63 @@ final class DigestMessages {
         }
     }
 
-    record ReferenceEntry(Reference reference, int sizeBytes, long ageMillis) {
+    /**
+     * A live reference, as one node tells it to another.
+     *
+     * @param sizeBytes of the sender's copy, 0 if it has no live one
+     * @param old whether the receiver may have released and forgotten it
+     */
+    record ReferenceEntry(Reference reference, int sizeBytes, boolean old) {
         void write(WireWriter out) {
-            out.chunk(reference.chunk()).uint(sizeBytes);
-            HoldingsRpc.writeReference(out, reference);
-            out.int64(ageMillis);
+            writeReference(out, reference);
+            out.uint(sizeBytes).bool(old);
         }
 
         static ReferenceEntry read(WireReader in) {
-            ChunkId chunk = in.chunk();
-            int size = in.uint();
-            return new ReferenceEntry(HoldingsRpc.readReference(in, chunk), size, in.int64());
+            return new ReferenceEntry(readReference(in), in.uint(), in.bool());
         }
 
-        Digest digest() {
-            return Digest.of(reference.chunk(), reference.pin().upload());
+        ChunkId chunk() {
+            return reference.chunk();
+        }
+
+        VersionId upload() {
+            return reference.pin().upload();
+        }
+
+        Reference asIntent() {
+            return new Reference(chunk(), reference.pin(), Reference.State.INTENT, reference.sinceMillis());
         }
     }
 
-    static WireWriter question(int question, long stage) {
-        return new WireWriter().u8(MessageKind.COMPARE.code()).u8(question).int64(stage);
+    static void writeReference(WireWriter out, Reference reference) {
+        Pin pin = reference.pin();
+        out.chunk(reference.chunk()).version(pin.upload()).text(pin.bucket()).text(pin.key());
+        out.u8(STATES.indexOf(reference.state())).int64(reference.sinceMillis());
     }
 
-    static Message otherStage() {
-        return Message.of(new WireWriter().u8(OTHER_STAGE).toBuffer());
+    static Reference readReference(WireReader in) {
+        return new Reference(
+                in.chunk(),
+                new Pin(in.version(), in.text(), in.text()),
+                in.constant(Reference.State.class),
+                in.int64());
+    }
+
+    /** A ring gives neighbouring partitions to the same owners, so they travel as ranges. */
+    static WireWriter writePartitions(WireWriter out, BitSet partitions) {
+        List<Integer> firsts = partitions.stream()
+                .filter(at -> at == 0 || !partitions.get(at - 1))
+                .boxed()
+                .toList();
+        return out.list(firsts, (writer, first) -> writer.uint(first).uint(partitions.nextClearBit(first) - 1));
+    }
+
+    static BitSet readPartitions(WireReader in) {
+        BitSet partitions = new BitSet();
+        in.list(range -> IntStream.rangeClosed(partition(range), partition(range)))
+                .forEach(range -> range.forEach(partitions::set));
+        return partitions;
     }
 
     static void write(WireWriter out, Digest digest) {
@@ -178,14 +207,14 @@ final class DigestMessages {
         return partition;
     }
 
-    private static void writeSums(WireWriter out, SortedMap<Integer, Digest> sums) {
+    static void writeSums(WireWriter out, SortedMap<Integer, Digest> sums) {
         out.list(List.copyOf(sums.entrySet()), (writer, sum) -> {
             writer.uint(sum.getKey());
             write(writer, sum.getValue());
         });
     }
 
-    private static SortedMap<Integer, Digest> readSums(WireReader in) {
+    static SortedMap<Integer, Digest> readSums(WireReader in) {
         SortedMap<Integer, Digest> sums = new TreeMap<>();
         in.list(reader -> Map.entry(partition(reader), digest(reader)))
                 .forEach(sum -> sums.put(sum.getKey(), sum.getValue()));

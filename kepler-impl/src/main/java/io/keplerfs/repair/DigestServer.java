@@ -1,17 +1,16 @@
 package io.keplerfs.repair;
 
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.repair.DigestMessages.CellItems;
-import io.keplerfs.repair.DigestMessages.DifferingPartitions;
+import io.keplerfs.repair.DigestMessages.Lacking;
 import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
-import io.keplerfs.repair.DigestMessages.Roots;
-import io.keplerfs.ring.Ring;
+import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.AcceptedBallot;
-import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -19,180 +18,183 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport.Responder;
+import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Ownership;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the requests of a {@link DigestClient} from this node's store. Thread-safe. */
 final class DigestServer {
-    private final NodeId self;
     private final Store store;
-    private final Supplier<Optional<Ownership>> ownership;
     private final OwnershipStageGate gate;
-    private final LongSupplier wallMillis;
+    private final ReferenceRepair references;
+    private final LongSupplier informedEpoch;
 
     DigestServer(
-            Rpc rpc,
-            Store store,
-            Supplier<Optional<Ownership>> ownership,
-            OwnershipStageGate gate,
-            LongSupplier wallMillis) {
-        this.self = rpc.self();
+            Rpc rpc, Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch) {
         this.store = store;
-        this.ownership = ownership;
         this.gate = gate;
-        this.wallMillis = wallMillis;
-        rpc.serve(MessageKind.COMPARE, this::answer);
+        this.references = references;
+        this.informedEpoch = informedEpoch;
+        rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> answer(from, head, responder));
     }
 
-    private void answer(NodeId from, WireReader head, ByteBuffer body, Responder responder) {
-        int question = head.u8();
-        long stage = head.int64();
-        Ownership now = ownership.get().orElse(null);
-        if (now == null || now.stage() != stage || now.next().isPresent()) {
-            responder.respond(DigestMessages.otherStage());
-            return;
+    private void answer(NodeId from, WireReader in, Transport.Responder responder) {
+        // Read before the tables: an epoch that is too low only makes the caller more careful.
+        WireWriter out = new WireWriter().u8(DigestMessages.FOLLOWS).int64(informedEpoch.getAsLong());
+        new Request(from, in, out).answer().whenComplete((done, failure) -> {
+            if (failure == null) {
+                responder.respond(Message.of(out.toBuffer()));
+            } else if (CompletionFailures.unwrap(failure) instanceof ComparisonStoppedException) {
+                responder.respond(Message.of(
+                        new WireWriter().u8(DigestMessages.OTHER_STAGE).toBuffer()));
+            } else {
+                responder.fail("cannot compare: " + failure.getMessage());
+            }
+        });
+    }
+
+    /** Reads one question and writes its answer. */
+    private final class Request {
+        private final NodeId from;
+        private final WireReader in;
+        private final WireWriter out;
+        private final int question;
+        private final long stage;
+        private final DigestKind kind;
+
+        Request(NodeId from, WireReader in, WireWriter out) {
+            this.from = from;
+            this.in = in;
+            this.out = out;
+            this.question = in.u8();
+            this.stage = in.int64();
+            this.kind = in.constant(DigestKind.class);
         }
-        Ring ring = now.current().ring();
-        Predicate<Integer> shared = partition ->
-                ring.owners(partition).contains(from) && ring.owners(partition).contains(self);
-        Function<Store.Snapshot, WireWriter> query = query(question, head, shared);
-        store.read(tables -> gate.stage(tables) == stage
-                        ? Message.of(query.apply(tables).toBuffer())
-                        : DigestMessages.otherStage())
-                .whenComplete((answer, failure) -> {
-                    if (failure != null) {
-                        responder.fail("cannot compare: " + failure.getMessage());
-                    } else {
-                        responder.respond(answer);
-                    }
-                });
-    }
 
-    private Function<Store.Snapshot, WireWriter> query(int question, WireReader in, Predicate<Integer> shared) {
-        switch (question) {
-            case DigestMessages.ROOTS -> {
-                Roots theirs = Roots.read(in);
-                in.end();
-                return tables -> roots(tables, theirs, shared);
+        CompletableFuture<Void> answer() {
+            return switch (question) {
+                case DigestMessages.ROOTS -> answerRoots(DigestMessages.readPartitions(in));
+                case DigestMessages.CELLS ->
+                    answerCells(list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS));
+                case DigestMessages.ITEMS -> answerItems(cells(), DigestMessages.digest(in));
+                case DigestMessages.REGISTERS -> answerRegisters(in.list(each -> MissingItems.read(each, kind)));
+                case DigestMessages.REFERENCES ->
+                    answerReferences(cells(), in.bool() ? DigestMessages.readReference(in) : null);
+                case DigestMessages.OFFER -> answerOffer(list(ReferenceEntry::read, DigestMessages.MAX_ROWS));
+                case DigestMessages.VERIFY -> answerVerify(in.bool());
+                default -> throw new MalformedMessageException("no question has the number " + question);
+            };
+        }
+
+        private CompletableFuture<Void> answerRoots(BitSet partitions) {
+            return read(tables -> roots(tables, kind, partitions))
+                    .thenAccept(roots -> DigestMessages.writeSums(out, roots));
+        }
+
+        private CompletableFuture<Void> answerCells(List<Integer> partitions) {
+            return read(tables -> partitions.stream()
+                            .map(partition -> tables.digestCells(kind, partition))
+                            .toList())
+                    .thenAccept(all -> all.forEach(cells -> DigestMessages.writeCells(out, cells)));
+        }
+
+        private CompletableFuture<Void> answerItems(List<DigestCell> cells, Digest after) {
+            return read(tables -> items(tables, cells, after)).thenAccept(items -> items.write(out));
+        }
+
+        private CompletableFuture<Void> answerRegisters(List<MissingItems> wanted) {
+            limit(wanted.stream().mapToInt(each -> each.items().size()).sum(), DigestMessages.MAX_ROWS);
+            return read(tables -> registers(tables, wanted))
+                    .thenAccept(rows -> out.list(rows, (writer, row) -> row.write(writer)));
+        }
+
+        private CompletableFuture<Void> answerReferences(List<DigestCell> cells, @Nullable Reference cursor) {
+            return read(tables -> references.page(tables, cells, cursor))
+                    .thenAccept(page -> out.list(page, (writer, entry) -> entry.write(writer)));
+        }
+
+        private CompletableFuture<Void> answerOffer(List<ReferenceEntry> entries) {
+            return asOwner(
+                    () -> references.take(from, entries).thenApply(imported -> new Lacking(imported.lacking(), 0)));
+        }
+
+        private CompletableFuture<Void> answerVerify(boolean hash) {
+            List<ChunkRef> chunks = list(each -> new ChunkRef(each.chunk(), each.uint()), DigestMessages.MAX_VERIFIED);
+            return asOwner(() -> references.verify(chunks, hash));
+        }
+
+        /** The caller gives its copy up after this answer. So this node must be an owner from the start of the work to its end. */
+        private CompletableFuture<Void> asOwner(Supplier<CompletableFuture<Lacking>> work) {
+            in.end();
+            return store.read(this::requireStage)
+                    .thenCompose(same -> work.get())
+                    .thenCompose(lacking -> store.read(this::requireStage).thenRun(() -> lacking.write(out)));
+        }
+
+        private <T> CompletableFuture<T> read(Function<Store.Snapshot, T> query) {
+            in.end();
+            return store.read(tables -> {
+                if (kind == DigestKind.REGISTERS) {
+                    requireStage(tables);
+                }
+                return query.apply(tables);
+            });
+        }
+
+        private boolean requireStage(Store.Snapshot tables) {
+            if (gate.stage(tables) != stage) {
+                throw new ComparisonStoppedException("this node is not in stage " + stage);
             }
-            case DigestMessages.CELLS -> {
-                DigestKind kind = in.constant(DigestKind.class);
-                List<Integer> partitions = in.list(DigestMessages::partition);
-                in.end();
-                limit(partitions.size(), DigestMessages.MAX_PARTITIONS, "partitions");
-                require(partitions, shared);
-                return tables -> cells(tables, kind, partitions);
-            }
-            case DigestMessages.ITEMS -> {
-                DigestKind kind = in.constant(DigestKind.class);
-                List<DigestCell> cells = in.list(reader -> DigestMessages.readCell(reader, kind));
-                Digest after = DigestMessages.digest(in);
-                in.end();
-                limit(cells.size(), DigestMessages.MAX_CELLS, "cells");
-                require(cells.stream().map(DigestCell::partition).toList(), shared);
-                return tables -> items(tables, cells, after);
-            }
-            case DigestMessages.REGISTERS -> {
-                List<MissingItems> wanted = wanted(in, DigestKind.REGISTERS, shared);
-                return tables -> registers(tables, wanted);
-            }
-            case DigestMessages.CHUNKS -> {
-                List<MissingItems> wanted = wanted(in, DigestKind.CHUNKS, shared);
-                long now = wallMillis.getAsLong();
-                return tables -> chunks(tables, wanted, now);
-            }
-            default -> throw new MalformedMessageException("no question has the number " + question);
+            return true;
+        }
+
+        private List<DigestCell> cells() {
+            return list(each -> DigestMessages.readCell(each, kind), DigestMessages.MAX_CELLS);
+        }
+
+        private <T> List<T> list(Function<WireReader, T> item, int most) {
+            List<T> items = in.list(item);
+            limit(items.size(), most);
+            return items;
         }
     }
 
-    private static List<MissingItems> wanted(WireReader in, DigestKind kind, Predicate<Integer> shared) {
-        List<MissingItems> wanted = in.list(reader -> MissingItems.read(reader, kind));
-        in.end();
-        limit(wanted.stream().mapToInt(each -> each.items().size()).sum(), DigestMessages.MAX_MISSING, "items");
-        require(wanted.stream().map(each -> each.cell().partition()).toList(), shared);
-        return wanted;
-    }
-
-    private static void limit(int count, int most, String what) {
+    private static void limit(int count, int most) {
         if (count > most) {
-            throw new MalformedMessageException("asked about " + count + " " + what + ", the limit is " + most);
+            throw new MalformedMessageException("asked about " + count + " items, the limit is " + most);
         }
     }
 
-    private static void require(List<Integer> partitions, Predicate<Integer> shared) {
-        for (int partition : partitions) {
-            if (!shared.test(partition)) {
-                throw new MalformedMessageException("partition " + partition + " is not owned by both nodes");
-            }
-        }
+    /** The roots of those of the partitions that are not empty. */
+    static SortedMap<Integer, Digest> roots(Store.Snapshot tables, DigestKind kind, BitSet partitions) {
+        SortedMap<Integer, Digest> roots =
+                tables.digests(kind, Math.max(0, partitions.nextSetBit(0)), partitions.length());
+        roots.keySet().removeIf(partition -> !partitions.get(partition));
+        return roots;
     }
 
-    private static WireWriter follows() {
-        return new WireWriter().u8(DigestMessages.FOLLOWS);
-    }
-
-    private static WireWriter roots(Store.Snapshot tables, Roots theirs, Predicate<Integer> shared) {
-        WireWriter out = follows();
-        new DifferingPartitions(
-                        differing(tables, DigestKind.REGISTERS, theirs, theirs.registers(), shared),
-                        differing(tables, DigestKind.CHUNKS, theirs, theirs.chunks(), shared))
-                .write(out);
-        return out;
-    }
-
-    private static List<Integer> differing(
-            Store.Snapshot tables,
-            DigestKind kind,
-            Roots range,
-            SortedMap<Integer, Digest> theirs,
-            Predicate<Integer> shared) {
-        SortedMap<Integer, Digest> mine = tables.digests(kind, range.from(), range.to());
-        Set<Integer> anything = new TreeSet<>(mine.keySet());
-        anything.addAll(theirs.subMap(range.from(), range.to()).keySet());
-        return anything.stream()
-                .filter(partition ->
-                        !mine.getOrDefault(partition, Digest.ZERO).equals(theirs.getOrDefault(partition, Digest.ZERO)))
-                .filter(shared)
+    /** The items of a cell of registers, ascending. */
+    static List<Digest> digests(Store.Snapshot tables, DigestCell cell) {
+        return tables.registersIn(cell).stream()
+                .map(AcceptedBallot::digest)
+                .sorted()
                 .toList();
     }
 
-    private static WireWriter cells(Store.Snapshot tables, DigestKind kind, List<Integer> partitions) {
-        WireWriter out = follows();
-        partitions.forEach(partition -> DigestMessages.writeCells(out, tables.digestCells(kind, partition)));
-        return out;
-    }
-
-    /** The items of the cell, ascending. */
-    static List<Digest> digests(Store.Snapshot tables, DigestCell cell) {
-        return cell.kind() == DigestKind.REGISTERS
-                ? tables.registersIn(cell).stream()
-                        .map(AcceptedBallot::digest)
-                        .sorted()
-                        .toList()
-                : tables.referencesIn(cell).stream()
-                        .map(reference ->
-                                Digest.of(reference.chunk(), reference.pin().upload()))
-                        .sorted()
-                        .toList();
-    }
-
-    private static WireWriter items(Store.Snapshot tables, List<DigestCell> cells, Digest after) {
+    private static CellItems items(Store.Snapshot tables, List<DigestCell> cells, Digest after) {
         List<List<Digest>> answered = new ArrayList<>();
         int room = DigestMessages.MAX_ITEMS;
         for (DigestCell cell : cells) {
@@ -204,19 +206,16 @@ final class DigestServer {
                 if (room > 0) {
                     answered.add(rest.subList(0, room));
                 }
-                WireWriter out = follows();
-                new CellItems(answered, room > 0).write(out);
-                return out;
+                return new CellItems(answered, room > 0);
             }
             answered.add(rest);
             room -= rest.size();
         }
-        WireWriter out = follows();
-        new CellItems(answered, false).write(out);
-        return out;
+        return new CellItems(answered, false);
     }
 
-    private static WireWriter registers(Store.Snapshot tables, List<MissingItems> wanted) {
+    /** The rows of those items that are still there, as far as they fit into one answer. */
+    static List<RegisterEntry> registers(Store.Snapshot tables, List<MissingItems> wanted) {
         List<RegisterEntry> rows = new ArrayList<>();
         int bytes = 0;
         for (MissingItems each : wanted) {
@@ -229,22 +228,6 @@ final class DigestServer {
                 }
             }
         }
-        return follows().list(rows, (out, row) -> row.write(out));
-    }
-
-    private static WireWriter chunks(Store.Snapshot tables, List<MissingItems> wanted, long nowMillis) {
-        List<ReferenceEntry> held = new ArrayList<>();
-        for (MissingItems each : wanted) {
-            Set<Digest> items = new HashSet<>(each.items());
-            for (Reference reference : tables.referencesIn(each.cell())) {
-                if (items.contains(Digest.of(reference.chunk(), reference.pin().upload()))) {
-                    int size = tables.chunk(reference.chunk())
-                            .map(ChunkRow::sizeBytes)
-                            .orElse(0);
-                    held.add(new ReferenceEntry(reference, size, Math.max(0, nowMillis - reference.sinceMillis())));
-                }
-            }
-        }
-        return follows().list(held, (out, each) -> each.write(out));
+        return rows;
     }
 }

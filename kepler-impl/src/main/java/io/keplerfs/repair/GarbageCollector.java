@@ -1,155 +1,93 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.repair.DigestComparison.Topic;
 import io.keplerfs.ring.Ring;
-import io.keplerfs.spi.ChunkRow;
-import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes chunks that no file needs any more. Confined to the loop.
+ * Deletes chunks that no file needs any more. It sends no message. Confined to the loop.
  *
  * <p>A chunk dies in three steps, and only the last one is final:
  *
  * <ol>
- *   <li>Its references are dropped, when an upload is replaced or by the {@link OldReferenceCheck}.
- *   <li>After {@link RetentionTimes#unreferenced} a majority of its owners confirm that they know no live reference either. The
- *       chunk moves to the trash.
+ *   <li>Its references are released, when an upload is replaced or by the {@link OldReferenceCheck}.
+ *   <li>After {@link RetentionTimes#unreferenced}, {@link AntiEntropy} takes the references of a majority of its owners. If it still
+ *       has none, the chunk moves to the trash.
  *   <li>After {@link RetentionTimes#trash} its file is deleted.
  * </ol>
  *
- * <p>A live reference is durable on a majority of the owners, so at least one of any majority knows it. Only owners that have read
- * the references of the owners before them count ({@link ReferenceFetcher}), and nothing moves to the trash while ownership is
- * moving. Copies on nodes that are no owners are left to the {@link SurplusCopyCollector}. In doubt a chunk is kept.
+ * <p>A live reference is durable on a majority of the owners, so at least one of any majority knows it. Only informed owners count,
+ * and nothing moves to the trash while ownership is moving. Copies on nodes that are no owners are left to the {@link Handover}.
  */
 public final class GarbageCollector {
-    /** Before the next pass after one that freed something: a mass delete is worked off in small steps. */
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    /** Chunks that are read and collected together. */
+    static final int PAGE = 1_000;
 
     private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
 
     private final RepairContext node;
     private final Loop loop;
     private final Store store;
-    private final OwnerSurvey survey;
-    private final SurplusCopyCollector surplusCopies;
+    private final AntiEntropy antiEntropy;
+    private final Handover handover;
     private final RetentionTimes retention;
-    private final PlantedRepairBug bug;
-    private final ReferenceFetcher references;
-
-    private final Runnable copiesLost;
-
-    private boolean running;
-    /** Only scheduled passes empty the trash, because that lists all of it. */
-    private boolean purgeDue;
-
-    /** The extra pass after one that freed something. */
-    private Loop.@Nullable Timer extraPass;
-    /** Chunks freed since the last pass that freed none. */
-    private long freed;
-
-    private @Nullable ChunkId unreferencedCursor;
     private int slice;
     private long sliceDueNanos;
 
-    /**
-     * @param bytesPerSecond limit for repair traffic, which an operator can change
-     * @param copiesLost runs on the loop when chunks of this disk had no file
-     */
-    public GarbageCollector(
-            RepairContext node,
-            UploadNeedCheck needCheck,
-            ReferenceFetcher references,
-            HoldingsRpc holdings,
-            RetentionTimes retention,
-            LongSupplier bytesPerSecond,
-            Runnable copiesLost) {
-        this(node, needCheck, references, holdings, retention, bytesPerSecond, copiesLost, PlantedRepairBug.NONE);
-    }
-
-    GarbageCollector(
-            RepairContext node,
-            UploadNeedCheck needCheck,
-            ReferenceFetcher references,
-            HoldingsRpc holdings,
-            RetentionTimes retention,
-            LongSupplier bytesPerSecond,
-            Runnable copiesLost,
-            PlantedRepairBug bug) {
+    public GarbageCollector(RepairContext node, AntiEntropy antiEntropy, Handover handover, RetentionTimes retention) {
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
-        this.references = references;
+        this.antiEntropy = antiEntropy;
+        this.handover = handover;
         this.retention = retention;
-        this.copiesLost = copiesLost;
-        this.bug = bug;
-
-        this.survey = new OwnerSurvey(node, holdings, bug);
-        this.surplusCopies =
-                new SurplusCopyCollector(node, survey, needCheck, retention.surplusCopy(), bytesPerSecond, bug);
+        this.sliceDueNanos = loop.nanoTime();
     }
 
     /** Starts the passes. Call once, on the loop. */
     public void start() {
-        purgeDue = true;
+        emptyTrash();
         pass();
-        loop.schedule(retention.checkEvery(), this::start);
+    }
+
+    private void emptyTrash() {
+        long began = loop.nanoTime();
+        loop.when(store.purge(loop.time().millis() - kept(retention.trash()).toMillis()), (purged, failure) -> {
+            logFailure("emptying the trash", failure);
+            loop.schedule(purged == null || purged == 0 ? retention.checkEvery() : rest(began), this::emptyTrash);
+        });
+    }
+
+    private Duration kept(Duration usually) {
+        return store.usage().isNearlyFull() ? Comparators.min(usually, retention.trashWhenNearlyFull()) : usually;
+    }
+
+    /** After each batch, clients have the disk for half as long as the batch took. */
+    private Duration rest(long beganNanos) {
+        return Duration.ofNanos((loop.nanoTime() - beganNanos) / 2);
     }
 
     private void pass() {
-
-        if (running) {
-            return;
-        }
-        running = true;
-        // The trash comes first: on a full disk this makes room for the rows that collecting writes.
-        loop.when(maintainDisk(), (done, failure) -> {
-            logFailure("emptying the trash", failure);
-            View view = node.settledView()
-                    .filter(settled -> survey.hasReadReferences(references.completeEpoch(), settled))
-                    .orElse(null);
-            if (view == null) {
-                running = false;
-            } else {
-                collect(view);
-            }
-        });
-    }
-
-    private void collect(View view) {
-        loop.when(collectUnreferenced(view), (unreferenced, failure) -> {
-            logFailure("collecting unreferenced chunks", failure);
-            loop.when(surplusCopies.pass(view), (surplus, failed) -> {
-                logFailure("collecting surplus copies", failed);
-                running = false;
-                endPass((unreferenced == null ? 0 : unreferenced) + (surplus == null ? 0 : surplus));
+        loop.when(reconcileSlice(), (different, unread) -> {
+            logFailure("comparing files with rows", unread);
+            loop.when(collectUnreferenced(), (done, failure) -> {
+                logFailure("collecting unreferenced chunks", failure);
+                loop.schedule(retention.checkEvery(), this::pass);
             });
         });
-    }
-
-    private void endPass(int count) {
-        freed += count;
-        if (count > 0) {
-            if (extraPass != null) {
-                extraPass.cancel();
-            }
-            long pause = Math.max(PAUSE.toNanos(), surplusCopies.waitNanos());
-            extraPass = loop.schedule(Duration.ofNanos(pause), this::pass);
-        } else if (freed > 0) {
-            log.info("moved {} chunks to the trash: this node no longer needs them", freed);
-            freed = 0;
-        }
     }
 
     private static void logFailure(String step, @Nullable Throwable failure) {
@@ -158,18 +96,69 @@ public final class GarbageCollector {
         }
     }
 
-    private CompletableFuture<Integer> maintainDisk() {
-        if (!purgeDue) {
-            return CompletableFuture.completedFuture(0);
+    /** @param sinceMillis when the chunk had been without a reference for long enough */
+    private record Due(ChunkId chunk, long sinceMillis) {}
+
+    private CompletableFuture<Void> collectUnreferenced() {
+        Ownership now = node.views().ownership().orElse(null);
+        if (now == null
+                || now.next().isPresent()
+                || antiEntropy.informedEpoch() != now.current().epoch()) {
+            return CompletableFuture.completedFuture(null);
         }
-        purgeDue = false;
-        return emptyTrash().thenCompose(done -> reconcileSlice());
+        Duration kept = kept(retention.unreferenced());
+        long until = loop.time().millis() - kept.toMillis();
+        handover.pass(now, until);
+        AtomicLong freed = new AtomicLong();
+        return Pages.forEach(
+                        loop,
+                        PAGE,
+                        Due::chunk,
+                        cursor -> store.read(tables -> due(tables, until, kept, cursor)),
+                        page -> collect(now, page, kept).thenAccept(freed::addAndGet))
+                .thenRun(() -> {
+                    if (freed.get() > 0) {
+                        log.info("moved {} chunks to the trash: no file needs them", freed);
+                    }
+                });
     }
 
-    private CompletableFuture<Integer> emptyTrash() {
-        long now = loop.time().millis();
-        Duration kept = store.usage().isNearlyFull() ? retention.trashWhenNearlyFull() : retention.trash();
-        return store.purge(now - kept.toMillis());
+    private static List<Due> due(Store.Snapshot tables, long untilMillis, Duration kept, @Nullable ChunkId cursor) {
+        return tables.unreferenced(untilMillis, cursor, PAGE).stream()
+                .map(row -> new Due(row.id(), tables.unreferencedSince(row.id()).orElse(untilMillis) + kept.toMillis()))
+                .toList();
+    }
+
+    private CompletableFuture<Integer> collect(Ownership settled, List<Due> page, Duration kept) {
+        View view = settled.current();
+        List<Due> owned = page.stream()
+                .filter(due -> RepairContext.owners(view, due.chunk()).contains(node.self()))
+                .toList();
+        List<ChunkId> unneeded = owned.stream()
+                .filter(due -> wasComparedSince(view, due))
+                .map(Due::chunk)
+                .toList();
+        if (unneeded.size() < owned.size()) {
+            // With the default times, the next round comes sooner than this.
+            antiEntropy.refresh(kept.dividedBy(4));
+        }
+        long began = loop.nanoTime();
+        return unneeded.isEmpty() || !node.isIn(settled.stage())
+                ? CompletableFuture.completedFuture(0)
+                : store.collect(unneeded)
+                        .thenCompose(count -> loop.elapsed(rest(began)).thenApply(rested -> count));
+    }
+
+    /** Whether this node has taken the references of a majority of the owners since the chunk was due. */
+    private boolean wasComparedSince(View view, Due due) {
+        int partition = view.ring().partitionOf(due.chunk());
+        List<NodeId> owners = view.ring().owners(partition);
+        long since = antiEntropy.bug == PlantedRepairBug.COLLECT_AFTER_OLD_COMPARISON ? 0 : due.sinceMillis();
+        long equal = owners.stream()
+                .filter(owner -> owner.equals(node.self())
+                        || antiEntropy.equalSince(Topic.TAKE_REFERENCES, partition, owner) > since)
+                .count();
+        return equal >= Ring.majority(owners.size()) || antiEntropy.bug == PlantedRepairBug.COLLECT_WITHOUT_COMPARING;
     }
 
     /**
@@ -192,7 +181,7 @@ public final class GarbageCollector {
                         log.warn(
                                 "{} chunks had a file without a row or a row without a file; check this node's disk",
                                 different);
-                        loop.execute(copiesLost);
+                        loop.execute(antiEntropy::compareAgain);
                     }
                     return different;
                 });
@@ -203,64 +192,5 @@ public final class GarbageCollector {
                 ? CompletableFuture.completedFuture(different)
                 : store.reconcile((first + done) % Store.SLICES)
                         .thenCompose(more -> reconcileOthers(first, done + 1, different + more));
-    }
-
-    private CompletableFuture<Integer> collectUnreferenced(View view) {
-        Duration kept = retention.unreferenced();
-        if (store.usage().isNearlyFull() && retention.trashWhenNearlyFull().compareTo(kept) < 0) {
-            kept = retention.trashWhenNearlyFull();
-        }
-        long until = loop.time().millis() - kept.toMillis();
-        ChunkId cursor = unreferencedCursor;
-        return loop.onLoop(store.read(tables -> tables.unreferenced(until, cursor, HoldingsRpc.MAX_CHUNKS)))
-                .thenCompose(rows -> {
-                    List<ChunkId> chunks = rows.stream().map(ChunkRow::id).toList();
-                    unreferencedCursor = chunks.size() < HoldingsRpc.MAX_CHUNKS ? null : chunks.get(chunks.size() - 1);
-                    return survey.ask(view, chunks, false).thenCompose(answers -> {
-                        List<ChunkId> unneeded = judge(view, chunks, answers);
-                        return unneeded.isEmpty() || !node.isSettled(view)
-                                ? CompletableFuture.completedFuture(0)
-                                : store.collect(unneeded);
-                    });
-                });
-    }
-
-    /**
-     * Returns the chunks that no owner needs, and copies references that other owners know and this one lacks. If a chunk has
-     * many, {@link AntiEntropy} copies the rest.
-     */
-    private List<ChunkId> judge(View view, List<ChunkId> chunks, OwnerSurvey.Answers answers) {
-        List<ChunkId> unneeded = new ArrayList<>();
-        List<Reference> missed = new ArrayList<>();
-        for (ChunkId chunk : chunks) {
-            List<NodeId> owners = RepairContext.owners(view, chunk);
-            boolean ownsIt = owners.contains(node.self());
-            List<Reference> known = answers.of(chunk, owners, false).stream()
-                    .flatMap(holding -> holding.references().stream())
-                    .filter(Reference::isLive)
-                    .toList();
-            int withoutReference = answers.of(chunk, owners, true).size() + (ownsIt ? 1 : 0);
-            if (bug == PlantedRepairBug.COLLECT_WITHOUT_COMPARING) {
-                unneeded.add(chunk);
-            } else if (!known.isEmpty()) {
-                missed.addAll(ownsIt ? known : List.of());
-            } else if (withoutReference >= Ring.majority(owners.size())) {
-                unneeded.add(chunk);
-            }
-        }
-        if (!missed.isEmpty()) {
-            store.write(tables -> {
-                List<Reference> lacking = missed.stream()
-                        .filter(reference ->
-                                !tables.hasReference(reference.pin().upload(), Reference.State.DROPPED))
-                        .toList();
-                lacking.forEach(tables::copyReference);
-                if (!lacking.isEmpty()) {
-                    log.info("copied {} references from other owners that this node lacked", lacking.size());
-                }
-                return lacking.size();
-            });
-        }
-        return unneeded;
     }
 }

@@ -12,6 +12,7 @@ import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -41,21 +42,12 @@ public final class RedundancyCheck {
 
     private final RepairContext node;
     private final ReplicationQueue queue;
-    private final Rebalance rebalance;
-    private final ReferenceFetcher references;
     private final AntiEntropy antiEntropy;
     private volatile boolean stopping;
 
-    public RedundancyCheck(
-            RepairContext node,
-            ReplicationQueue queue,
-            Rebalance rebalance,
-            ReferenceFetcher references,
-            AntiEntropy antiEntropy) {
+    public RedundancyCheck(RepairContext node, ReplicationQueue queue, AntiEntropy antiEntropy) {
         this.node = node;
         this.queue = queue;
-        this.rebalance = rebalance;
-        this.references = references;
         this.antiEntropy = antiEntropy;
         node.rpc().serve(MessageKind.REDUNDANCY, (from, head, body, responder) -> {
             long epoch = node.settledView().map(View::epoch).orElse(0L);
@@ -85,29 +77,18 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture("is stopping");
         } else if (node.store().usage().isFull()) {
             return CompletableFuture.completedFuture(FULL);
-        }
-        Optional<String> search = runningSearch(epoch);
-        if (search.isPresent()) {
-            return CompletableFuture.completedFuture(search.get());
-        }
-        return queue.owes()
-                .thenCompose(owes -> owes
-                        ? CompletableFuture.completedFuture("has files that another node lacks")
-                        : node.handoff()
-                                .hurrySpares()
-                                .thenApply(hurried -> hurried ? "checks the copies of new owners" : ""));
-    }
-
-    /** How this node still looks for copies that are missing in this view. Empty if it has queued them all. */
-    Optional<String> runningSearch(long epoch) {
-        if (rebalance.scannedEpoch() != epoch) {
-            return Optional.of("looks for chunks that have new owners");
-        } else if (references.completeEpoch() != epoch) {
-            return Optional.of("asks which chunks it should have");
+        } else if (antiEntropy.informedEpoch() != epoch) {
+            return CompletableFuture.completedFuture("asks which chunks it should have");
         } else if (antiEntropy.comparedEpoch() != epoch) {
-            return Optional.of("compares its files with the other owners");
+            return CompletableFuture.completedFuture("compares its files with the other owners");
         }
-        return Optional.empty();
+        return node.store()
+                .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0)
+                .thenCombine(
+                        queue.owes(),
+                        (lacks, owes) -> lacks
+                                ? "fetches chunks that it lacks"
+                                : owes ? "has files that another node lacks" : "");
     }
 
     /** Returns why no node may be stopped. Empty if any one may be. */

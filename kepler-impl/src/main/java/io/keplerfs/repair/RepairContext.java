@@ -9,8 +9,12 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
+import io.keplerfs.view.ViewMember;
 import io.keplerfs.view.Views;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,5 +52,26 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
     /** The nodes that must hold a copy of the chunk in this view. */
     static List<NodeId> owners(View view, ChunkId chunk) {
         return view.ring().owners(view.ring().partitionOf(chunk));
+    }
+
+    /** Those of the partitions that each other node owns in this view. */
+    Map<NodeId, BitSet> byOwner(View view, BitSet partitions) {
+        Map<NodeId, BitSet> owned = new HashMap<>();
+        partitions.stream()
+                .forEach(partition -> view.ring()
+                        .owners(partition)
+                        .forEach(owner -> owned.computeIfAbsent(owner, first -> new BitSet())
+                                .set(partition)));
+        owned.remove(self());
+        return owned;
+    }
+
+    boolean isDraining(View view) {
+        return view.member(self()).filter(ViewMember::draining).isPresent();
+    }
+
+    /** Whether this stage is still the current one. */
+    boolean isIn(long stage) {
+        return views.ownership().filter(now -> now.stage() == stage).isPresent();
     }
 }

@@ -6,16 +6,18 @@
  * copies the chunk.
  *
  * <pre>
- * a view has settled    Rebalance          queues this node's chunks for their new owners
- *                       ReferenceFetcher   reads the references of the earlier owners, before anything is collected
- *                       DrainCompletion    waits until the owners hold everything, then leaves the view
+ * a view changes        OwnershipChange    lists the steps
  *
- * collection            GarbageCollector → OwnerSurvey → HoldingsRpc (asks the other owners)
- *                                        → SurplusCopyCollector (copies on nodes that are no owners)
- *                       TombstoneSweep     removes old tombstones from the registers
+ * the one comparison    AntiEntropy → OwnedPartitions (with whom), Pairing (when, and equal since when)
+ *                                   → DigestComparison → DigestClient ··· DigestServer (on the peer)
+ *                                                      → RegisterRepair, ReferenceRepair (store what an owner lacks)
  *
- * comparison of owners  AntiEntropy → DigestComparison → DigestClient ··· DigestServer (on the other owner)
- *                                                      → AntiEntropyImport (stores what this node lacks)
+ * what relies on it     GarbageCollector   deletes chunks without a reference
+ *                       Handover           frees copies on nodes that are no owners
+ *                       Drain              leaves the view when the owners hold everything
+ *                       RedundancyCheck    tells whether a node may be stopped
+ *
+ * deleted files         TombstoneSweep     removes old tombstones from the registers
  *
  * disk damage           Scrub → CopyRecovery
  *
@@ -23,7 +25,7 @@
  *                       OldReferenceCheck → UploadNeedCheck (asks the register about references that no audit has renewed)
  *
  * operators             RepairControlClient ··· RepairControlServer (on every member) → PausableJob: ReplicationQueueControl, AntiEntropy, Scrub, ManifestAudit
- *                       ChunkExplainer → HoldingsRpc
+ *                       ChunkExplainer     which nodes hold a chunk, and why
  *                       CopyReporter       what this node lacks and owes, for the event stream
  * </pre>
  *
@@ -32,7 +34,7 @@
  * <ol>
  *   <li>Its file is overwritten or deleted, and {@code files.ReplacedVersionCleanup} has its references released at their owners.
  *       If a message is lost, {@code OldReferenceCheck} later finds the old reference and asks the register.
- *   <li>An hour later {@code GarbageCollector} asks the other owners. If a majority knows no live reference, the chunk
+ *   <li>An hour later {@code GarbageCollector} waits for a comparison with the other owners. If a majority knows no live reference, the chunk
  *       moves to the trash. An upload of the same content still brings it back.
  *   <li>A day later {@code GarbageCollector} deletes its file.
  * </ol>

@@ -72,12 +72,14 @@ public final class ChunkFetcher {
      * <p>Other nodes that lack the chunk get no hint here, because they have tasks of their own. If tasks were queued again,
      * two that fail would reset each other's pauses. Only this node gets a hint if it lacks the chunk.
      */
-    CompletableFuture<LentBuffer> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
+    CompletableFuture<Copy> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), true, ownership);
         fetch.forCopyTo(target);
         loop.execute(fetch::askNext);
-        return fetch.result;
+        return fetch.result.thenApply(bytes -> new Copy(fetch.source, bytes));
     }
+
+    record Copy(NodeId source, LentBuffer bytes) {}
 
     private final class Fetch {
         private final ChunkRef chunk;
@@ -97,6 +99,7 @@ public final class ChunkFetcher {
         private final List<String> failures = new ArrayList<>();
         private final CompletableFuture<LentBuffer> result = new CompletableFuture<>();
         private @Nullable NodeId copiedTo;
+        private volatile NodeId source = rpc.self();
         private int asked;
 
         Fetch(ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
@@ -156,6 +159,7 @@ public final class ChunkFetcher {
                 hedge.cancel();
                 asked--;
                 if (bytes != null) {
+                    source = node;
                     found(bytes);
                 } else {
                     failed(node, failure);

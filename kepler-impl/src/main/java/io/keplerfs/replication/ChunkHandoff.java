@@ -28,15 +28,14 @@ import java.util.concurrent.CompletableFuture;
  *
  * <pre>
  * queue task "chunk"   id: chunk | uint size | pin   store this chunk at the target, from any good copy
- * queue task "move"    id: chunk | uint size | pin   the same, unless this node has released the reference meanwhile
- * queue task "spare"   id: chunk | uint size | pin   the same, in case the node that should send the chunk fails
+ * queue task "move"    id: chunk | uint size         the same for a new owner, while this node knows any reference to the chunk
  * queue task "unpin"   id: uuid upload               the target releases every reference of an upload that no version needs
  * </pre>
  */
 public final class ChunkHandoff {
     public static final String CHUNK = "chunk";
     public static final String MOVE = "move";
-    private static final String SPARE = "spare";
+
     private static final String UNPIN = "unpin";
 
     /** Longest time for the fetch or the put of a chunk. A chunk of the default size then moves at 35 kB per second. */
@@ -50,7 +49,8 @@ public final class ChunkHandoff {
     private final ReferenceClient references;
     private final Bandwidth bandwidth;
     private final ChunkFetcher fetcher;
-    private final CopyRates rates = new CopyRates();
+    private final CopyRates sent = new CopyRates();
+    private final CopyRates fetched = new CopyRates();
 
     /** @param bandwidth shared by everything that copies chunks of this node in the background */
     public ChunkHandoff(Loop loop, Rpc rpc, Store store, ReplicationQueue queue, Views views, Bandwidth bandwidth) {
@@ -64,11 +64,12 @@ public final class ChunkHandoff {
         this.fetcher = new ChunkFetcher(loop, rpc, this, bandwidth);
         queue.handleWithoutTimeout(CHUNK, this::deliverChunk);
         queue.handleWithoutTimeout(MOVE, this::deliverMove);
-        queue.handleWithoutTimeout(SPARE, this::deliverMove);
+
         queue.handle(UNPIN, task -> references.release(upload(task), task.target()));
         // Tasks of earlier versions.
         queue.handle("retire", task -> CompletableFuture.completedFuture(null));
-        queue.markOptional(SPARE, UNPIN, "retire");
+        queue.handle("spare", task -> CompletableFuture.completedFuture(null));
+        queue.markOptional("spare", UNPIN, "retire");
     }
 
     /** Reads chunks, and gives hints for missing copies. */
@@ -106,53 +107,28 @@ public final class ChunkHandoff {
 
     /** The tasks of {@link #hint}, for a caller that adds several at once. */
     public List<QueueRow> hints(ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
-        return tasks(CHUNK, chunk, pin, owners, priority, reason);
-    }
-
-    /**
-     * Tasks that bring a chunk of this disk to its new owners.
-     *
-     * @param delay time in which another node should do the same. Zero if this node is the one that should
-     */
-    public List<QueueRow> rebalanceHints(
-            ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, Duration delay) {
-        return tasks(delay.isZero() ? MOVE : SPARE, chunk, pin, owners, priority, "rebalance").stream()
-                .map(task -> task.delayedBy(delay))
-                .toList();
-    }
-
-    /**
-     * Runs the tasks now that wait in case another node fails to send a chunk. That node may lack the chunk itself.
-     *
-     * @return false if there are none
-     */
-    public CompletableFuture<Boolean> hurrySpares() {
-        return store.read(tables -> tables.isQueued(SPARE)).thenApply(queued -> {
-            if (queued) {
-                loop.execute(queue::retryNow);
-            }
-            return queued;
-        });
-    }
-
-    /** Whether tasks of {@link #rebalanceHints} are queued. */
-    public static boolean isRebalancing(Store.Snapshot tables) {
-        return tables.isQueued(MOVE) || tables.isQueued(SPARE);
-    }
-
-    /** The rate at which each node has got copies from this one in the last seconds. */
-    public Map<NodeId, Long> bytesPerSecond() {
-        return rates.bytesPerSecond(loop.nanoTime());
-    }
-
-    private List<QueueRow> tasks(
-            String kind, ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
         WireWriter id = new WireWriter().chunk(chunk.id()).uint(chunk.sizeBytes());
         ChunkMessages.write(id, pin);
         List<QueueRow> tasks = new ArrayList<>();
-        owners.forEach(owner ->
-                tasks.add(queue.task(kind, id.toBytes(), owner, epoch(), reason).copying(priority, chunk.sizeBytes())));
+        owners.forEach(owner -> tasks.add(
+                queue.task(CHUNK, id.toBytes(), owner, epoch(), reason).copying(priority, chunk.sizeBytes())));
         return tasks;
+    }
+
+    /** The task that brings a chunk to its new owner. There is one for a chunk, however many references it has. */
+    public QueueRow move(ChunkRef chunk, NodeId owner, Priority priority) {
+        byte[] id = new WireWriter().chunk(chunk.id()).uint(chunk.sizeBytes()).toBytes();
+        return queue.task(MOVE, id, owner, epoch(), "rebalance").copying(priority, chunk.sizeBytes());
+    }
+
+    /** The rate at which each node has got copies from this one in the last seconds. */
+    public Map<NodeId, Long> bytesPerSecondTo() {
+        return sent.bytesPerSecond(loop.nanoTime());
+    }
+
+    /** The rate at which this node has fetched copies for itself from each node. */
+    public Map<NodeId, Long> bytesPerSecondFrom() {
+        return fetched.bytesPerSecond(loop.nanoTime());
     }
 
     /** The chunk of a task from {@link #hints}. */
@@ -187,30 +163,31 @@ public final class ChunkHandoff {
         return views.ownership().map(ownership -> ownership.newest().epoch()).orElse(0L);
     }
 
-    /** If the upload was released meanwhile, its chunk needs no new owners and may be gone everywhere. */
+    /** Meanwhile the chunk may have been released and be gone everywhere, or ownership may have moved on. */
     private CompletableFuture<Void> deliverMove(QueueRow task) {
         WireReader id = new WireReader(task.id());
-        ChunkId chunk = id.chunk();
-        id.uint();
-        Pin pin = ChunkMessages.readPin(id);
-        return store.read(tables -> tables.pins(chunk).contains(pin))
-                .thenCompose(still -> still ? deliver(task) : CompletableFuture.completedFuture(null));
+        ChunkRef chunk = new ChunkRef(id.chunk(), id.uint());
+        boolean owns = views.ownership()
+                .map(now -> now.current().ring())
+                .map(ring -> ring.owners(ring.partitionOf(chunk.id())).contains(task.target()))
+                .orElse(true);
+        return store.read(tables -> tables.references(chunk.id(), 1))
+                .thenCompose(first -> owns && !first.isEmpty() && first.get(0).isLive()
+                        ? deliver(task, chunk, first.get(0).pin())
+                        : CompletableFuture.completedFuture(null));
     }
 
     /** A target that was away when the upload was released would not know, and keep the chunk. */
     private CompletableFuture<Void> deliverChunk(QueueRow task) {
         WireReader id = new WireReader(task.id());
-        id.chunk();
-        id.uint();
-        VersionId upload = ChunkMessages.readPin(id).upload();
-        return store.read(tables -> tables.hasReference(upload, Reference.State.DROPPED))
-                .thenCompose(released -> released ? CompletableFuture.completedFuture(null) : deliver(task));
-    }
-
-    private CompletableFuture<Void> deliver(QueueRow task) {
-        WireReader id = new WireReader(task.id());
         ChunkRef chunk = new ChunkRef(id.chunk(), id.uint());
         Pin pin = ChunkMessages.readPin(id);
+        return store.read(tables -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
+                .thenCompose(
+                        released -> released ? CompletableFuture.completedFuture(null) : deliver(task, chunk, pin));
+    }
+
+    private CompletableFuture<Void> deliver(QueueRow task, ChunkRef chunk, Pin pin) {
         return client.pin(task.target(), chunk, pin, false)
                 .thenCompose(have -> have ? CompletableFuture.<Void>completedFuture(null) : send(task, chunk, pin))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UploadReleasedException
@@ -229,9 +206,10 @@ public final class ChunkHandoff {
         return views.ownership()
                 .map(ownership -> withTimeout("the fetch", fetcher.fetchForCopy(chunk, pin, task.target(), ownership)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("no view yet")))
-                .thenCompose(bytes -> awaitBandwidth(task, chunk).thenApply(permitted -> bytes))
-                .thenCompose(bytes -> withTimeout("the put", putAndRelease(task.target(), chunk, bytes)))
-                .thenRun(() -> rates.sent(task.target(), chunk.sizeBytes(), loop.nanoTime()))
+                .thenCompose(copy -> awaitBandwidth(task, chunk)
+                        .thenCompose(
+                                permitted -> withTimeout("the put", putAndRelease(task.target(), chunk, copy.bytes())))
+                        .thenRun(() -> count(copy.source(), task.target(), chunk)))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(new CopyFailedException(chunk, task.target(), failure)));
@@ -252,5 +230,13 @@ public final class ChunkHandoff {
         CompletableFuture<Void> permitted = new CompletableFuture<>();
         loop.execute(() -> bandwidth.take(task.priority(), chunk.sizeBytes()).thenAccept(permitted::complete));
         return permitted;
+    }
+
+    private void count(NodeId source, NodeId target, ChunkRef chunk) {
+        if (target.equals(store.nodeId())) {
+            fetched.add(source, chunk.sizeBytes(), loop.nanoTime());
+        } else {
+            sent.add(target, chunk.sizeBytes(), loop.nanoTime());
+        }
     }
 }

@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Measures how fast this node sends copies to each other node. Thread-safe. */
+/** Measures how fast copies go to each other node, or come from it. Thread-safe. */
 final class CopyRates {
     /** Long enough to even out single chunks at a megabyte per second. */
     private static final int WINDOW_SECONDS = 10;
 
-    /** Bytes for each receiver, by the second in which they arrived. */
+    /** Bytes for each peer, by the second in which they arrived. */
     @GuardedBy("this")
     private final TreeMap<Long, Map<NodeId, Long>> seconds = new TreeMap<>();
 
@@ -20,12 +20,12 @@ final class CopyRates {
     @GuardedBy("this")
     private long idleUntilSecond;
 
-    synchronized void sent(NodeId receiver, long bytes, long nowNanos) {
+    synchronized void add(NodeId peer, long bytes, long nowNanos) {
         long now = advanceTo(nowNanos);
         if (seconds.isEmpty()) {
             idleUntilSecond = now - 1;
         }
-        seconds.computeIfAbsent(now, first -> new HashMap<>()).merge(receiver, bytes, Long::sum);
+        seconds.computeIfAbsent(now, first -> new HashMap<>()).merge(peer, bytes, Long::sum);
     }
 
     synchronized Map<NodeId, Long> bytesPerSecond(long nowNanos) {
@@ -33,7 +33,7 @@ final class CopyRates {
         long measuredSeconds = Math.min(WINDOW_SECONDS, now - idleUntilSecond);
         Map<NodeId, Long> sums = new HashMap<>();
         for (Map<NodeId, Long> second : seconds.headMap(now).values()) {
-            second.forEach((receiver, bytes) -> sums.merge(receiver, bytes / measuredSeconds, Long::sum));
+            second.forEach((peer, bytes) -> sums.merge(peer, bytes / measuredSeconds, Long::sum));
         }
         return sums;
     }

@@ -58,6 +58,9 @@ public final class ReplicationQueue {
     private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(5);
     /** Copies that are under way to one target at the same time. */
     private static final int BATCH = 4;
+
+    /** The same for this node itself, which fetches from many others. */
+    private static final int OWN_BATCH = 12;
     /** Small tasks that are under way to one target at the same time. They share messages and fsyncs. */
     static final int SMALL_BATCH = 64;
     /**
@@ -165,7 +168,7 @@ public final class ReplicationQueue {
     }
 
     /**
-     * Says that no node lacks anything while tasks of these kinds wait: they free space, or repeat what another node does.
+     * Says that no node lacks anything while tasks of these kinds wait: they only free space.
      * Called before {@link #start}.
      */
     public void markOptional(String... kinds) {
@@ -454,11 +457,12 @@ public final class ReplicationQueue {
         });
     }
 
-    private static List<QueueRow> mostUrgentCopies(Store.Snapshot tables, NodeId target, long nowMillis) {
+    private List<QueueRow> mostUrgentCopies(Store.Snapshot tables, NodeId target, long nowMillis) {
+        int batch = target.equals(rpc.self()) ? OWN_BATCH : BATCH;
         List<QueueRow> tasks = new ArrayList<>();
         for (Priority priority : Priority.copies()) {
-            if (tasks.size() < BATCH) {
-                tasks.addAll(tables.due(target, priority, nowMillis, BATCH - tasks.size()));
+            if (tasks.size() < batch) {
+                tasks.addAll(tables.due(target, priority, nowMillis, batch - tasks.size()));
             }
         }
         return tasks;

@@ -32,12 +32,8 @@ public enum MessageKind {
     CONFIRM(24),
     /** Chunks: return whether you know these uploads as committed or as released. */
     UPLOAD_STATE(44),
-    /** Chunks: return which of these you hold, and for which uploads. */
-    CHUNK_HELD(25),
-    /** Chunks: page of references for a new owner. */
-    REFERENCE_PULL(26),
-    /** Chunks: check that you know these references and hold their chunks. */
-    CHUNK_NEEDS(29),
+    /** Chunks: return why you keep this chunk, for the operator. */
+    EXPLAIN_CHUNK(40),
     /** Chunks: return which references and copies of this upload you lack. */
     AUDIT(45),
     /** Chunks: record the references of many chunks that are stored already. */

@@ -84,11 +84,10 @@ public final class RegisterTransfer {
         this.store = store;
         this.views = views;
         rpc.serve(MessageKind.SYNC_PULL, this::answerPull);
-        views.onChange(this::onOwnership);
         views.onEnd(this::onOwnership);
     }
 
-    /** Continues a transition that began before a restart. Call it on the loop. */
+    /** Begins or continues the transition of the present stage. Call it on the loop. */
     public void resume() {
         views.ownership().ifPresent(this::onOwnership);
     }

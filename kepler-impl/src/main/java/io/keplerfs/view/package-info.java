@@ -6,7 +6,7 @@
  * the next view:        membership → ViewProposer (rules: NextView, DeathTimes) → register of the next epoch → Views
  *                       operator → ViewAdmin → ViewProposer
  * a new view arrives:   Views (stores it) → FormerOwnershipRows (sets old registers aside)
- *                       Views → listeners: RegisterTransfer, and in repair Rebalance, ReferenceFetcher, DrainCompletion
+ *                       Views → repair.OwnershipChange → RegisterTransfer, and then the chunks
  * before any view:      ClusterFounding (FoundingVote decides who founds) → Views
  * two clusters meet:    ClusterMerge → ViewProposer → Views → FormerClusters → FormerClusterRows, which files reads
  * values:               View (of ViewMember), Ownership (current and next view)

@@ -24,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -162,7 +161,7 @@ class MissingDiskTest {
     }
 
     @Test
-    void chunksThatWereGivenUpCountInNoDigest() throws IOException {
+    void chunksThatWereGivenUpCountAsMissingBytes() throws IOException {
         done(store.write(tables -> {
             ids.forEach(id -> tables.pin(id, PIN));
             return true;
@@ -173,11 +172,13 @@ class MissingDiskTest {
 
         store = DiskStore.open(DiskFixture.options(root));
 
-        assertThat(digests()).isEmpty();
+        assertThat(digests().values())
+                .hasSameElementsAs(ids.stream()
+                        .map(id -> Digest.of(id, PIN.upload(), false))
+                        .toList());
         recountFindsNothingWrong();
         stored(store, randomBytes(SIZE, 0));
-        assertThat(digests())
-                .isEqualTo(Map.of(DigestCell.of(ids.get(0)).partition(), Digest.of(ids.get(0), PIN.upload())));
+        assertThat(digests()).containsValue(Digest.of(ids.get(0), PIN.upload(), true));
         recountFindsNothingWrong();
     }
 
@@ -200,7 +201,7 @@ class MissingDiskTest {
             tables.pin(ids.get(1), PIN);
             ((SqlTransaction) tables).writable().chunks().quarantineAll();
             assertThat(tables.digests(DigestKind.CHUNKS, 0, DigestCell.PARTITIONS))
-                    .isEmpty();
+                    .containsValue(Digest.of(ids.get(0), PIN.upload(), false));
             throw new IllegalStateException("undone");
         }));
 

@@ -90,8 +90,8 @@ class SharedContentTest {
     private void isCheap(Runnable work) throws SQLException {
         assertThat(stepsOf(work)).isBetween(1L, (long) MANY / 10);
         DigestCell cell = DigestCell.of(SHARED);
-        Digest counted = tables.digests().references(cell).stream()
-                .map(reference -> Digest.of(SHARED, reference.pin().upload()))
+        Digest counted = tables.digests().references(cell, null, Integer.MAX_VALUE).stream()
+                .map(reference -> Digest.of(SHARED, reference.pin().upload(), true))
                 .reduce(Digest.ZERO, Digest::plus);
         assertThat(tables.digests().cells(DigestKind.CHUNKS, cell.partition()).get(cell.number()))
                 .isEqualTo(counted);
@@ -151,11 +151,11 @@ class SharedContentTest {
         dropAllButSome("true");
 
         isCheap(() -> assertThat(tables.references().pins(SHARED)).containsExactly(pin(KNOWN)));
-        isCheap(() -> assertThat(tables.chunks().trash(SHARED)).isFalse());
+        isCheap(() -> assertThat(tables.chunks().trash(SHARED, 1)).isFalse());
         isCheap(() -> assertThat(tables.chunks().quarantine(SHARED)).isTrue());
         isCheap(() -> assertThat(tables.chunks().removeQuarantined(SHARED)).isFalse());
         isCheap(() -> tables.chunks().putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON));
         tables.references().release(pin(KNOWN).upload(), 100, NOON);
-        isCheap(() -> assertThat(tables.chunks().trash(SHARED)).isTrue());
+        isCheap(() -> assertThat(tables.chunks().trash(SHARED, 1)).isTrue());
     }
 }

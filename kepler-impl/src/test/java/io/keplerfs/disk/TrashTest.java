@@ -12,6 +12,7 @@ import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
@@ -189,5 +190,32 @@ class TrashTest {
         purgeAfter(48 * HOUR);
 
         assertThat(note).exists();
+    }
+
+    @Test
+    void theDirectoryIsListedOnceInEachRetentionTime() throws IOException {
+        purgeAfter(0);
+        Files.setLastModifiedTime(Files.createFile(trashed()), FileTime.fromMillis(0));
+
+        purgeAfter(DAY - 1);
+        assertThat(trashed()).exists();
+
+        purgeAfter(1);
+        assertThat(trashed()).doesNotExist();
+    }
+
+    @Test
+    void theTrashOfAnEarlierReleaseGetsAWholeRetentionTime() throws IOException {
+        done(store.collect(List.of(id)));
+        done(store.write(
+                tables -> ((SqlTransaction) tables).writable().sql().update("UPDATE chunks SET trashed_at = 0")));
+        store.close();
+        open();
+
+        purgeAfter(DAY - 1);
+        assertThat(trashed()).exists();
+
+        purgeAfter(1);
+        assertThat(DiskFixture.row(store, id)).isEmpty();
     }
 }

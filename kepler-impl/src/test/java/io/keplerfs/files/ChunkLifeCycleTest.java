@@ -417,6 +417,7 @@ class ChunkLifeCycleTest {
 
     private static void missedReferences(String fault) {
         VirtualCluster cluster = new VirtualCluster(3, fault);
+        cluster.pass(Duration.ofSeconds(5));
         byte[] content = content(1);
         cluster.put(1, "a", content);
         cluster.pass(Duration.ofSeconds(2));
@@ -437,6 +438,12 @@ class ChunkLifeCycleTest {
     @Test
     void anOwnerThatMissedReferencesLearnsThemFromTheOthersBeforeItCollects() {
         missedReferences("NONE");
+    }
+
+    @Test
+    void anOwnerThatReliesOnAnOldComparisonIsCaught() {
+        assertThatThrownBy(() -> missedReferences("COLLECT_AFTER_OLD_COMPARISON"))
+                .isInstanceOf(AssertionError.class);
     }
 
     @Test
@@ -467,7 +474,7 @@ class ChunkLifeCycleTest {
                 .isInstanceOfAny(AssertionError.class, CompletionException.class);
     }
 
-    /** The same content is uploaded between the survey of the other owners and the collection. */
+    /** The same content is uploaded between the comparison with the other owners and the collection. */
     private static void storedWhileCollected(PlantedStore planted) {
         List<Runnable> held = new ArrayList<>();
         boolean[] holds = {false};
@@ -509,7 +516,7 @@ class ChunkLifeCycleTest {
     }
 
     @Test
-    void anUploadBetweenTheSurveyAndTheCollectionKeepsItsContent() {
+    void anUploadBetweenTheComparisonAndTheCollectionKeepsItsContent() {
         storedWhileCollected(PlantedStore.NONE);
     }
 
@@ -587,7 +594,7 @@ class ChunkLifeCycleTest {
         Set<NodeId> old = Set.of(
                 cluster.node(1).id(), cluster.node(2).id(), cluster.node(3).id());
         // The new owners get neither references nor answers about them from the old owners.
-        Set<MessageKind> about = EnumSet.of(MessageKind.PIN, MessageKind.REFERENCE_PULL, MessageKind.CHUNK_HELD);
+        Set<MessageKind> about = EnumSet.of(MessageKind.PIN, MessageKind.COMPARE);
         cluster.network.courier(
                 (from, to, kind) -> about.contains(kind) && old.contains(from) != old.contains(to) ? Courier.LOST : 0);
         cluster.join();
@@ -637,8 +644,10 @@ class ChunkLifeCycleTest {
         cluster.pass(Duration.ofSeconds(2));
         // The new owner gets references, but no bytes.
         NodeId fourth = new NodeId(new UUID(0, 4));
-        cluster.network.courier(
-                (from, to, kind) -> kind == MessageKind.CHUNK_PUT && to.equals(fourth) ? Courier.LOST : 0);
+        cluster.network.courier((from, to, kind) -> (kind == MessageKind.CHUNK_PUT && to.equals(fourth))
+                        || (kind == MessageKind.CHUNK_GET && from.equals(fourth))
+                ? Courier.LOST
+                : 0);
         cluster.join();
         cluster.join();
         cluster.pass(HOUR.multipliedBy(4));

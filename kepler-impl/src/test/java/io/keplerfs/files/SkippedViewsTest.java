@@ -19,10 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks nodes that were away during some views, in which other nodes owned their data. */
 class SkippedViewsTest {
-    /**
-     * Node 3 was away in views that node 1 never saw, and the hints for it were removed with it. To node 1 it seems that node 3
-     * was an owner all the time.
-     */
+    /** Node 3 was no owner in views that it never saw, and the hints for it were removed. It seems to have gained nothing. */
     @Test
     void anOwnerThatWasNoneInASkippedViewGetsItsCopies() {
         VirtualCluster cluster = new VirtualCluster(3);
@@ -31,30 +28,12 @@ class SkippedViewsTest {
         cluster.pass(Duration.ofSeconds(5));
         ChunkId chunk = VirtualCluster.chunks(content).get(0);
         loses(cluster, 3, chunk);
-        cluster.node(1).crash();
-        rebalancedUpTo(cluster, 1, epoch(cluster) - 2);
-
-        cluster.node(1).restart();
+        cluster.node(3).crash();
+        informedUpTo(cluster, 3, epoch(cluster) - 2);
+        cluster.node(3).restart();
 
         cluster.until(() -> cluster.isLive(3, chunk));
         assertThat(cluster.references(3, chunk)).hasSize(1);
-    }
-
-    @Test
-    void afterTheNextViewOnlyNewOwnersAreAsked() {
-        VirtualCluster cluster = new VirtualCluster(3);
-        byte[] content = VirtualCluster.content(1);
-        cluster.put(1, "file", content);
-        cluster.pass(Duration.ofSeconds(5));
-        ChunkId chunk = VirtualCluster.chunks(content).get(0);
-        loses(cluster, 3, chunk);
-        cluster.node(1).crash();
-        rebalancedUpTo(cluster, 1, epoch(cluster) - 1);
-
-        cluster.node(1).restart();
-        cluster.pass(Duration.ofSeconds(30));
-
-        assertThat(cluster.isLive(3, chunk)).isFalse();
     }
 
     /** The old owners were drained, replaced or evicted for good. No node can tell any more what they knew. */
@@ -103,10 +82,10 @@ class SkippedViewsTest {
     }
 
     /** Makes the node believe that its last view was an earlier one with the same owners. */
-    private static void rebalancedUpTo(VirtualCluster cluster, int node, long epoch) {
+    private static void informedUpTo(VirtualCluster cluster, int node, long epoch) {
         List<ViewMember> members =
                 cluster.node(2).views.ownership().orElseThrow().current().members();
-        note(cluster, node, "rebalanced", epoch, members);
+        note(cluster, node, "references", epoch, members);
     }
 
     private static void note(VirtualCluster cluster, int node, String setting, long epoch, List<ViewMember> members) {

@@ -12,12 +12,13 @@ import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.Registers;
 import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.repair.AntiEntropy;
-import io.keplerfs.repair.BuggyCollector;
 import io.keplerfs.repair.ChunkExplainer;
-import io.keplerfs.repair.HoldingsRpc;
+import io.keplerfs.repair.Drain;
+import io.keplerfs.repair.GarbageCollector;
+import io.keplerfs.repair.Handover;
 import io.keplerfs.repair.ManifestAudit;
-import io.keplerfs.repair.Rebalance;
-import io.keplerfs.repair.ReferenceFetcher;
+import io.keplerfs.repair.OwnershipChange;
+import io.keplerfs.repair.PlantedRepair;
 import io.keplerfs.repair.RepairContext;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.replication.Bandwidth;
@@ -25,6 +26,7 @@ import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkServer;
 import io.keplerfs.replication.ChunkWriter;
 import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
@@ -36,6 +38,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ClusterFounding;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.RegisterTransfer;
+import io.keplerfs.view.ViewAdmin;
 import io.keplerfs.view.ViewMember;
 import io.keplerfs.view.ViewPolicy;
 import io.keplerfs.view.ViewProposer;
@@ -54,6 +57,8 @@ import java.util.function.UnaryOperator;
 
 /** Runs a whole node without sockets, disk and gateway, under virtual time. Its store survives restarts. */
 final class VirtualNode {
+    private static final ViewPolicy POLICY = new ViewPolicy(Duration.ofMinutes(10), true, OptionalInt.empty());
+
     static final int CHUNK = 100;
     static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
     static final String COMMITS_WHENEVER = "COMMITS_WHENEVER";
@@ -82,6 +87,7 @@ final class VirtualNode {
     TombstoneRemovalRpc tombstones;
     EmbeddedCluster cluster;
     AntiEntropy antiEntropy;
+    ViewAdmin viewAdmin;
     NodeContext parts;
     ManifestAudit audit;
 
@@ -127,24 +133,15 @@ final class VirtualNode {
         Bandwidth bandwidth = new Bandwidth(process, 1 << 30);
         ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
         RepairContext repair = new RepairContext(process, rpc, store, views, delivery);
-        Rebalance rebalance = new Rebalance(repair);
         String planted = commitsWhenever() ? "NONE" : world.fault();
-        ReferenceFetcher references = BuggyCollector.references(repair, planted);
-        HoldingsRpc holdings = BuggyCollector.holdings(repair, references);
-        ChunkExplainer explain = new ChunkExplainer(process, views, holdings, world.ages());
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
         founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
+        rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> responder.fail("still starting"));
         direct = false;
         HybridClock.open(process, store, info.id()).thenAccept(clock -> {
             Registers registers = new Registers(process, rpc, clock, views);
-            ViewProposer proposer = new ViewProposer(
-                    process,
-                    rpc,
-                    views,
-                    registers,
-                    world.members(),
-                    new ViewPolicy(Duration.ofMinutes(10), true, OptionalInt.empty()));
+            ViewProposer proposer = new ViewProposer(process, rpc, views, registers, world.members(), POLICY);
             parts = new NodeContext(
                     process,
                     rpc,
@@ -169,11 +166,13 @@ final class VirtualNode {
                             Duration.ofDays(7),
                             VirtualCluster.DAY),
                     new ApplicationCalls(info.label()));
+            antiEntropy = PlantedRepair.antiEntropy(
+                    repair, registers, () -> cluster.uploadNeedCheck(), world.ages(), planted);
             cluster = new EmbeddedCluster(
                     parts,
                     clock,
                     replaced,
-                    explain,
+                    new ChunkExplainer(repair, antiEntropy, world.ages()),
                     noStatus(),
                     mock(ClusterViews.class),
                     mock(ClusterRepair.class),
@@ -184,18 +183,17 @@ final class VirtualNode {
                     repair, cluster.versionChunks(), cluster.uploadNeedCheck(), world.ages(), queue::waiting);
             founding.start();
             views.start();
-            sync.resume();
+            viewAdmin = new ViewAdmin(process, rpc, views, proposer, world.members(), POLICY);
+            Handover handover =
+                    new Handover(repair, antiEntropy, cluster::uploadNeedCheck, world.ages(), () -> 1 << 30);
+            Drain drain = new Drain(repair, antiEntropy, handover, queue, viewAdmin);
+            new OwnershipChange(views, sync, antiEntropy, handover, drain).start();
             proposer.start();
             queue.start();
-            rebalance.start();
             cluster.start();
             process.execute(audit::start);
-            antiEntropy = new AntiEntropy(repair, registers, references, cluster::uploadNeedCheck, world.ages());
-            if (world.fault().equals("NONE")) {
-                // It would repair what a planted bug breaks.
-                antiEntropy.start();
-            }
-            BuggyCollector.start(repair, cluster.uploadNeedCheck(), references, holdings, world.ages(), planted);
+            antiEntropy.start();
+            process.execute(new GarbageCollector(repair, antiEntropy, handover, world.ages())::start);
         });
     }
 

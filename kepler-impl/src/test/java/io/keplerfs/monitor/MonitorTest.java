@@ -47,12 +47,14 @@ class MonitorTest {
 
     @Test
     void hintsThatMayRepeatAMoveAreDoubtsAndNoFurtherWork() {
+        NodeId sender = new NodeId(new UUID(7, 7));
         NodeReport.Queued moves = new NodeReport.Queued(0, 0, 10, 90);
-        NodeReport.Copies answer =
-                new NodeReport.Copies(0, 0, true, moves, new NodeReport.Queued(8, 0, 0, 80), 50, false, Map.of());
+        NodeReport.Copies answer = new NodeReport.Copies(
+                0, 0, true, moves, new NodeReport.Queued(8, 0, 0, 80), 50, false, Map.of(), Map.of(sender, 7L));
         RepairSummary summary = new RepairSummary(7, Map.of(NODE, answer), List.of(), Optional.empty());
         assertThat(summary.work()).isEqualTo(moves);
         assertThat(summary.doubtfulChunks()).isEqualTo(8);
+        assertThat(summary.largestFlows()).containsExactly(new RepairSummary.Flow(sender, NODE, 7));
     }
 
     private static boolean isComplete(long epoch, NodeReport.Copies answer, List<NodeId> silent) {
@@ -68,6 +70,7 @@ class MonitorTest {
                 NodeReport.Queued.NONE,
                 50,
                 true,
-                Map.of(NODE, 6L));
+                Map.of(NODE, 6L),
+                Map.of(NODE, 2L));
     }
 }

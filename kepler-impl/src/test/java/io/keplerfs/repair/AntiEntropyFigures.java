@@ -6,6 +6,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.keplerfs.disk.DiskOptions;
 import io.keplerfs.disk.DiskStore;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.repair.DigestComparison.Topic;
 import io.keplerfs.sim.Figure;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Pin;
@@ -128,8 +129,7 @@ class AntiEntropyFigures {
         try (Store a = open("a", 1);
                 Store b = open("b", 2);
                 TwoOwners owners = new TwoOwners(a, b)) {
-            DigestComparison inSync = round("in.sync", owners, a, b);
-            assertThat(inSync.missing()).isZero();
+            assertThat(round("in.sync", owners, a, b)).isZero();
 
             b.write(tables -> {
                         IntStream.range(0, DIFFERENCES)
@@ -144,26 +144,28 @@ class AntiEntropyFigures {
                         return true;
                     })
                     .join();
-            DigestComparison different = round("hundred.and.hundred", owners, a, b);
-            assertThat(different.missing()).isEqualTo(2 * DIFFERENCES);
-            assertThat(different.imported().taken()).isEqualTo(2 * DIFFERENCES);
-            assertThat(round("mended", owners, a, b).missing()).isZero();
+            assertThat(round("hundred.and.hundred", owners, a, b)).isEqualTo(2 * DIFFERENCES);
+            assertThat(round("mended", owners, a, b)).isZero();
         }
     }
 
-    /** Each owner compares itself with the other one. */
-    private static DigestComparison round(String name, TwoOwners owners, Store a, Store b) {
+    /** Each owner compares itself with the other one. Returns the rows that the first one took. */
+    private static int round(String name, TwoOwners owners, Store a, Store b) {
         LongSupplier processor =
                 () -> ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
         long begin = processor.getAsLong();
-        DigestComparison first = owners.comparison(a, b);
-        first.run().join();
-        DigestComparison second = owners.comparison(b, a);
-        second.run().join();
+        long bytes = 0;
+        int taken = 0;
+        for (Topic topic : List.of(Topic.TAKE_REGISTERS, Topic.TAKE_REFERENCES)) {
+            DigestComparison first = owners.compare(a, b, topic);
+            assertThat(first.missing()).isEqualTo(first.imported().taken());
+            taken += first.imported().taken();
+            bytes += first.bytes() + owners.compare(b, a, topic).bytes();
+        }
         Figure.print("anti.entropy." + name + ".cpu.seconds", (processor.getAsLong() - begin) / 1e9);
-        Figure.print("anti.entropy." + name + ".bytes", first.bytes() + second.bytes());
-        Figure.print("anti.entropy." + name + ".rows", first.imported().taken());
-        assertThat(first.bytes() + second.bytes()).isLessThan(MOST_BYTES);
-        return first;
+        Figure.print("anti.entropy." + name + ".bytes", bytes);
+        Figure.print("anti.entropy." + name + ".rows", taken);
+        assertThat(bytes).isLessThan(MOST_BYTES);
+        return taken;
     }
 }

@@ -170,10 +170,10 @@ class CopyRecoveryTest {
     @Test
     void asksNoNodeAndQueuesNothingWhileTooManyCopiesAreQueued() {
         pin();
-        hint(SELF, AntiEntropyImport.MAX_HINTS);
+        hint(SELF, CopyRecovery.MAX_HINTS);
 
         assertThat(recover()).isEqualTo(Outcome.RETRY_LATER);
-        assertThat(hintsForThisNode()).hasSize(AntiEntropyImport.MAX_HINTS);
+        assertThat(hintsForThisNode()).hasSize(CopyRecovery.MAX_HINTS);
         assertThat(asked).isZero();
     }
 

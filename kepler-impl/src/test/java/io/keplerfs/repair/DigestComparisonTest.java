@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.memory.MemoryStore;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.repair.DigestComparison.Topic;
 import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.ChunkRow;
@@ -74,9 +75,7 @@ class DigestComparisonTest {
     }
 
     private DigestComparison compare() {
-        DigestComparison comparison = owners.comparison(mine, theirs);
-        comparison.run().join();
-        return comparison;
+        return owners.compare(mine, theirs, Topic.TAKE_REGISTERS);
     }
 
     @Test
@@ -125,7 +124,7 @@ class DigestComparisonTest {
 
         DigestComparison comparison = compare();
 
-        assertThat(comparison.imported()).isEqualTo(new AntiEntropyImport.ImportResult(0, 0, 1));
+        assertThat(comparison.imported()).isEqualTo(new RegisterRepair.ImportResult(0, 0, 1));
         assertThat(find(mine, key(1)).accepted().isZero()).isTrue();
     }
 
@@ -202,7 +201,7 @@ class DigestComparisonTest {
         Store wrong = wrong(mine, DigestCell.of(key(1)).partition(), counted);
 
         try (TwoOwners two = new TwoOwners(wrong, theirs)) {
-            two.comparison(wrong, theirs).run().join();
+            two.compare(wrong, theirs, Topic.TAKE_REGISTERS);
         }
 
         assertThat(counted.stream().filter(cells -> !cells.isEmpty()).toList())
@@ -220,10 +219,9 @@ class DigestComparisonTest {
         Store full = full(mine);
 
         try (TwoOwners tight = new TwoOwners(full, theirs)) {
-            DigestComparison comparison = tight.comparison(full, theirs);
-            comparison.run().join();
+            DigestComparison comparison = tight.compare(full, theirs, Topic.TAKE_REGISTERS);
 
-            assertThat(comparison.imported()).isEqualTo(new AntiEntropyImport.ImportResult(0, 2, 0));
+            assertThat(comparison.imported()).isEqualTo(new RegisterRepair.ImportResult(0, 2, 0));
         }
 
         assertThat(find(mine, key(1)).accepted().isZero()).isTrue();
@@ -236,7 +234,7 @@ class DigestComparisonTest {
         change(theirs, tables -> tables.putRegister(large(key(1), 5)));
         promise(mine, key(1), 6);
 
-        assertThat(compare().imported()).isEqualTo(new AntiEntropyImport.ImportResult(1, 0, 0));
+        assertThat(compare().imported()).isEqualTo(new RegisterRepair.ImportResult(1, 0, 0));
 
         assertThat(find(mine, key(1)).accepted()).isGreaterThan(ballot(6));
     }
@@ -262,6 +260,10 @@ class DigestComparisonTest {
         assertThat(mine.read(tables -> tables.registersAfter(null, Integer.MAX_VALUE))
                         .join())
                 .hasSize(rows);
+
+        change(theirs, tables -> keys.subList(0, 300).forEach(tables::removeRegister));
+        assertThat(owners.compare(mine, theirs, Topic.GIVE_REGISTERS).lacking()).isEmpty();
+        assertThat(keys).allMatch(key -> find(theirs, key).live());
     }
 
     @Test
@@ -299,7 +301,7 @@ class DigestComparisonTest {
             tables.confirm(second.upload(), null, 100);
         });
 
-        compare();
+        owners.compare(mine, theirs, Topic.TAKE_REFERENCES);
 
         assertThat(mine.read(tables -> tables.references(chunk)).join())
                 .extracting(Reference::state)
@@ -313,7 +315,8 @@ class DigestComparisonTest {
         stored(theirs, pin);
         change(mine, tables -> tables.release(pin.upload(), 100));
 
-        assertThat(compare().imported()).isEqualTo(new AntiEntropyImport.ImportResult(0, 0, 1));
+        assertThat(owners.compare(mine, theirs, Topic.TAKE_REFERENCES).imported())
+                .isEqualTo(new RegisterRepair.ImportResult(0, 0, 1));
         assertThat(mine.read(tables -> tables.references(chunk)).join())
                 .extracting(Reference::state)
                 .containsExactly(Reference.State.DROPPED);
@@ -332,7 +335,7 @@ class DigestComparisonTest {
     @Test
     void refusesTooManyItemsInOneRequest() {
         DigestClient client = owners.client(mine, theirs, 2);
-        List<Digest> many = java.util.Collections.nCopies(DigestMessages.MAX_MISSING + 1, new Digest(1, 2));
+        List<Digest> many = java.util.Collections.nCopies(DigestMessages.MAX_ROWS + 1, new Digest(1, 2));
         DigestCell cell = DigestCell.of(key(1));
 
         assertThatThrownBy(() -> client.registers(List.of(new MissingItems(cell, many))))

@@ -3,19 +3,15 @@ package io.keplerfs.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.memory.MemoryStore;
-import io.keplerfs.replication.Bandwidth;
-import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ReplicationQueue;
-import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
+import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.view.Views;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -54,7 +50,8 @@ class GarbageCollectorPaceTest {
     private int purges;
     private final Set<Object> compared = new HashSet<>();
     private int missingFiles;
-    private boolean toldOfLoss;
+    private boolean damaged;
+    private AntiEntropy antiEntropy;
     private final Store store = counting(filled(SELF));
 
     /** More references than one message can carry. */
@@ -87,35 +84,25 @@ class GarbageCollectorPaceTest {
                         compared.add(given[0]);
                         return CompletableFuture.completedFuture(missingFiles);
                     }
+                    if (damaged && method.getName().equals("readChunk") && given[0].equals(SHARED)) {
+                        return CompletableFuture.failedFuture(new MissingChunkException(SHARED, "wrong hash"));
+                    }
                     return method.invoke(real, given);
                 });
     }
 
     private void start() {
-        for (int owner = 2; owner <= 4; owner++) {
-            NodeId id = new NodeId(new UUID(0, owner));
-            Rpc port = network.attach(id, new SimProcess(world, 0));
-            Store theirs = filled(id);
+        List<Long> members = List.of(2L, 3L, 4L);
+        for (long owner : members) {
+            Store theirs = filled(RepairControlServerTest.id(owner));
             owners.add(theirs);
-            new HoldingsRpc(port, theirs, () -> 5);
-            new CopyCheckRpc(port, theirs, () -> 5);
+            ComparingNode.start(
+                    network, new SimProcess(world, 0), owner == 2 ? counting(theirs) : theirs, members, AGES);
         }
-        SimProcess loop = new SimProcess(world, 0);
-        Rpc rpc = network.attach(SELF, loop);
-        Views views = RepairControlServerTest.views(loop, rpc, store, List.of(2L, 3L, 4L));
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
-        ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST));
-        RepairContext node = new RepairContext(loop, rpc, store, views, handoff);
-        GarbageCollector collector = new GarbageCollector(
-                node,
-                new UploadsElsewhere(),
-                new ReferenceFetcher(node),
-                new HoldingsRpc(rpc, store, () -> 5),
-                AGES,
-                () -> CAP,
-                () -> toldOfLoss = true,
-                PlantedRepairBug.COLLECT_BEFORE_READING_REFERENCES);
-        loop.execute(collector::start);
+        ComparingNode node = ComparingNode.start(network, new SimProcess(world, 0), store, members, AGES);
+        pass(Duration.ofSeconds(5));
+        node.collect(CAP);
+        antiEntropy = node.antiEntropy;
     }
 
     private void pass(Duration time) {
@@ -123,17 +110,19 @@ class GarbageCollectorPaceTest {
     }
 
     @Test
-    void freesSurplusCopiesAtTheRateOfTheOwnersAndListsTheTrashOnlyInScheduledPasses() {
+    void freesSurplusCopiesAtTheRateOfTheOwnersAndEmptiesTheTrashOnlyInScheduledPasses() {
         start();
 
         pass(Duration.ofSeconds(10));
-        assertThat(store.usage().chunks()).as("of 8 at a time, each 2.4 s").isBetween(32L, 48L);
+        assertThat(store.usage().chunks()).as("one each 0.3 s").isBetween(32L, 48L);
         pass(Duration.ofSeconds(15));
         assertThat(store.usage().chunks()).isZero();
         assertThat(purges).isEqualTo(1);
 
         pass(Duration.ofSeconds(10));
-        assertThat(purges).isEqualTo(2);
+        assertThat(purges)
+                .as("one deletes all, and the next finds nothing left")
+                .isEqualTo(3);
     }
 
     @Test
@@ -141,26 +130,37 @@ class GarbageCollectorPaceTest {
         start();
         pass(Duration.ofMinutes(2));
         assertThat(compared).hasSize(1);
-        assertThat(toldOfLoss).isFalse();
+        assertThat(antiEntropy.comparedEpoch()).isPositive();
 
         missingFiles = 1;
-        pass(Duration.ofMinutes(5));
+        boolean comparesAgain = world.runUntil(() -> antiEntropy.comparedEpoch() == 0, Duration.ofMinutes(5));
         assertThat(compared).hasSize(Store.SLICES);
-        assertThat(toldOfLoss).isTrue();
+        assertThat(comparesAgain).isTrue();
     }
 
     @Test
     void aCopyOfContentThatManyFilesShareIsFreedOnceTheOwnersKnowEveryReference() {
         start();
         share(store);
-        share(owners.get(0));
-        share(owners.get(1));
 
-        pass(Duration.ofMinutes(1));
-        assertThat(store.usage().chunks()).as("one owner knows too few").isEqualTo(1);
+        assertThat(world.runUntil(() -> store.usage().chunks() == 0, Duration.ofMinutes(3)))
+                .isTrue();
 
-        share(owners.get(2));
-        pass(Duration.ofMinutes(2));
-        assertThat(store.usage().chunks()).isZero();
+        assertThat(owners)
+                .allSatisfy(owner -> assertThat(
+                                owner.read(tables -> tables.pins(SHARED)).join())
+                        .hasSize(SHARING + 1));
+    }
+
+    @Test
+    void aCopyStaysIfThatOfAnOwnerTurnsOutToBeDamaged() {
+        damaged = true;
+        start();
+
+        pass(Duration.ofMinutes(3));
+
+        assertThat(store.read(tables -> tables.isLive(SHARED)).join()).isTrue();
+        assertThat(store.usage().chunks()).isOne();
+        assertThat(owners.get(0).read(Store.Snapshot::queued).join()).isOne();
     }
 }

@@ -7,10 +7,6 @@ import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.disk.DiskOptions;
 import io.keplerfs.disk.DiskStore;
 import io.keplerfs.memory.MemoryStore;
-import io.keplerfs.replication.Bandwidth;
-import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ReplicationQueue;
-import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
@@ -20,7 +16,6 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.view.Views;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -32,7 +27,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -109,30 +103,18 @@ class QuarantineEndTest {
     }
 
     private void start(Long... owners) {
-        others.forEach((node, theirs) -> new HoldingsRpc(
-                network.attach(new NodeId(new UUID(0, node)), new SimProcess(world, 0)), theirs, () -> 5));
-        Store store = inOneThread(disk);
-        Rpc rpc = network.attach(SELF, loop);
-        Views views = RepairControlServerTest.views(loop, rpc, store, List.of(owners));
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
-        HoldingsRpc holdings = new HoldingsRpc(rpc, store, () -> 5);
-        explain = new ChunkExplainer(loop, views, holdings, AGES);
-        RepairContext node = new RepairContext(
-                loop,
-                rpc,
-                store,
-                views,
-                new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST)));
-        GarbageCollector collector = new GarbageCollector(
-                node,
-                new UploadsElsewhere(),
-                new ReferenceFetcher(node),
-                holdings,
-                AGES,
-                () -> 1_000_000,
-                () -> {},
-                PlantedRepairBug.COLLECT_BEFORE_READING_REFERENCES);
-        loop.execute(collector::start);
+        others.values()
+                .forEach(theirs ->
+                        ComparingNode.start(network, new SimProcess(world, 0), theirs, List.of(owners), AGES));
+        ComparingNode node = ComparingNode.start(network, loop, inOneThread(disk), List.of(owners), AGES);
+        explain = node.explainer;
+        node.collect(1_000_000);
+    }
+
+    /** Sets the clock forward, because comparing for weeks would take long. */
+    private void passDays(int days) {
+        loop.age(DAY.multipliedBy(days));
+        pass(Duration.ofHours(4));
     }
 
     private void pass(Duration time) {
@@ -162,10 +144,10 @@ class QuarantineEndTest {
         assertThat(state()).isEmpty();
         assertThat(aside()).exists();
 
-        pass(DAY.multipliedBy(28));
+        passDays(28);
         assertThat(aside()).exists();
 
-        pass(DAY.multipliedBy(3));
+        passDays(3);
         assertThat(root.resolve("quarantine")).isEmptyDirectory();
     }
 
@@ -203,7 +185,7 @@ class QuarantineEndTest {
                         theirs -> theirs.write(tables -> tables.pin(CHUNK, PIN)).join());
         start(2L, 3L, 4L);
 
-        pass(DAY.multipliedBy(35));
+        passDays(35);
 
         assertThat(state()).contains(ChunkRow.State.QUARANTINE);
         assertThat(aside()).exists();

@@ -6,8 +6,12 @@ import io.keplerfs.register.AcceptorServer;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.register.Registers;
+import io.keplerfs.replication.Bandwidth;
+import io.keplerfs.replication.ChunkHandoff;
+import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
+import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
@@ -19,9 +23,11 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
 import io.keplerfs.view.ViewMember;
+import io.keplerfs.view.Views;
 import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -50,7 +56,7 @@ final class TwoOwners implements AutoCloseable {
             Port port = new Port(store.nodeId());
             ports.put(store.nodeId(), port);
             new AcceptorServer(port, store, stages).start();
-            new DigestServer(port, store, () -> Optional.of(ownership), stages, System::currentTimeMillis);
+            new DigestServer(port, store, stages, references(store), () -> 1);
         }
     }
 
@@ -58,27 +64,45 @@ final class TwoOwners implements AutoCloseable {
         return new ViewMember(store.nodeId(), "n" + number, new NodeAddress("h", 0, 1, number), "", 1, false, 1);
     }
 
-    /** Prepares the comparison of one owner with the other. */
-    DigestComparison comparison(Store mine, Store theirs) {
+    /** Compares all partitions of one owner with the other. */
+    DigestComparison compare(Store mine, Store theirs, DigestComparison.Topic topic) {
         Loop loop = new OneThread();
         Port port = port(mine.nodeId());
         HybridClock clock = HybridClock.open(loop, mine, mine.nodeId()).join();
         Registers registers = new Registers(loop, port, clock, new Everybody());
-        AntiEntropyImport importer = new AntiEntropyImport(
+        DigestComparison comparison = new DigestComparison(
+                context(mine),
+                client(mine, theirs, ownership.stage()),
+                new RegisterRepair(loop, mine, registers, stages),
+                references(mine),
+                topic,
+                () -> true);
+        BitSet all = new BitSet();
+        all.set(0, DigestCell.PARTITIONS);
+        comparison.run(all).join();
+        return comparison;
+    }
+
+    private RepairContext context(Store store) {
+        Loop loop = new OneThread();
+        Port port = port(store.nodeId());
+        Views views = new Views(loop, port, store);
+        ReplicationQueue queue = new ReplicationQueue(loop, port, store, Set::of);
+        return new RepairContext(
                 loop,
-                mine,
-                registers,
-                stages,
-                (chunk, pin) -> List.of(),
+                port,
+                store,
+                views,
+                new ChunkHandoff(loop, port, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST)));
+    }
+
+    private ReferenceRepair references(Store store) {
+        return new ReferenceRepair(
+                context(store),
+                UploadsElsewhere::new,
                 Duration.ofDays(2),
-                pin -> CompletableFuture.completedFuture(UploadNeedCheck.Verdict.NEEDED));
-        DigestClient client = client(mine, theirs, ownership.stage());
-        return new DigestComparison(
-                loop,
-                mine,
-                client,
-                importer,
-                new DigestComparison.Scope(ownership.stage(), all -> true, true, () -> true));
+                chunk -> Optional.empty(),
+                ReplicationQueue.LONG_QUEUE);
     }
 
     DigestClient client(Store mine, Store theirs, long stage) {

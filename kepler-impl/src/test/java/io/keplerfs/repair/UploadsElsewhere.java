@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Answers that every upload is needed, and that none of them runs on this node. */
-final class UploadsElsewhere implements UploadNeedCheck {
+public final class UploadsElsewhere implements UploadNeedCheck {
     @Override
     public CompletableFuture<Verdict> judge(Pin pin) {
         return CompletableFuture.completedFuture(Verdict.NEEDED);

@@ -165,13 +165,13 @@ class ReplicationQueueTest {
         queue.start();
         ChunkRef chunk = new ChunkRef(ChunkId.of(ByteBuffer.allocate(10)), 10);
 
-        queue.add(delivery.rebalanceHints(chunk, PIN, List.of(OTHER), Priority.MOVE, Duration.ZERO));
+        queue.add(List.of(delivery.move(chunk, OTHER, Priority.MOVE)));
         pass(Duration.ofSeconds(5));
         assertThat(asked).isEmpty();
         assertThat(store.read(Store.Snapshot::queued).join()).isZero();
 
         store.write(tables -> tables.pin(chunk.id(), PIN));
-        queue.add(delivery.rebalanceHints(chunk, PIN, List.of(OTHER), Priority.MOVE, Duration.ZERO));
+        queue.add(List.of(delivery.move(chunk, OTHER, Priority.MOVE)));
         pass(Duration.ofSeconds(5));
         assertThat(asked).containsExactly("pin");
         assertThat(store.read(Store.Snapshot::queued).join()).isZero();

@@ -19,12 +19,16 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -298,26 +302,48 @@ final class SimTransaction implements Store.Transaction {
 
     @Override
     public SortedMap<Integer, Digest> digests(DigestKind kind, int fromPartition, int toPartition) {
-        throw none();
+        SortedMap<Integer, Digest> roots = new TreeMap<>();
+        if (kind == DigestKind.REGISTERS) {
+            counted().forEach(item -> roots.merge(DigestCell.of(item.key()).partition(), item.digest(), Digest::plus));
+        }
+        return roots.subMap(fromPartition, toPartition);
     }
 
     @Override
     public List<Digest> digestCells(DigestKind kind, int partition) {
-        throw none();
+        List<Digest> cells = new ArrayList<>(Collections.nCopies(DigestCell.PER_PARTITION, Digest.ZERO));
+        counted().forEach(item -> {
+            DigestCell cell = DigestCell.of(item.key());
+            if (cell.partition() == partition) {
+                cells.set(cell.number(), cells.get(cell.number()).plus(item.digest()));
+            }
+        });
+        return cells;
     }
 
     @Override
     public List<AcceptedBallot> registersIn(DigestCell cell) {
-        throw none();
+        return counted().filter(item -> DigestCell.of(item.key()).equals(cell)).toList();
     }
 
     @Override
-    public List<Reference> referencesIn(DigestCell cell) {
+    public List<Reference> referencesIn(DigestCell cell, @Nullable Reference cursor, int limit) {
         throw none();
     }
 
     @Override
     public boolean recountDigests(DigestCell cell) {
         throw none();
+    }
+
+    @Override
+    public boolean hasTask(QueueRow task) {
+        return false;
+    }
+
+    private Stream<AcceptedBallot> counted() {
+        return all().registers().values().stream()
+                .filter(DigestCell::counts)
+                .map(row -> new AcceptedBallot(row.key(), row.accepted()));
     }
 }

@@ -6,8 +6,13 @@ import io.keplerfs.register.OwnerLookup;
 import io.keplerfs.register.OwnerSets;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
-import io.keplerfs.repair.DrainCompletion;
+import io.keplerfs.repair.AntiEntropy;
+import io.keplerfs.repair.Drain;
+import io.keplerfs.repair.Handover;
+import io.keplerfs.repair.OwnershipChange;
 import io.keplerfs.repair.RepairContext;
+import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.repair.UploadsElsewhere;
 import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ReplicationQueue;
@@ -36,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A node of the view simulation, made of the same parts as a real one. Its disk survives restarts. */
@@ -137,6 +143,7 @@ final class ViewNode implements SimHost {
         own.onChange(known -> world.knows(this, known));
         views = own;
         new AcceptorServer(rpc, store, own).start();
+        rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> responder.fail("still starting"));
         RegisterTransfer transfer =
                 new RegisterTransfer(life, world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc, store, own);
         ClusterFounding first =
@@ -151,10 +158,9 @@ final class ViewNode implements SimHost {
             viewAdmin = asked;
             first.start();
             own.start();
-            transfer.resume();
+            followChanges(life, rpc, own, made, asked, transfer);
             proposer.start();
             asked.rejoin();
-            drain(life, rpc, own, made, asked);
         });
     }
 
@@ -163,26 +169,31 @@ final class ViewNode implements SimHost {
         return process.wallMillis();
     }
 
-    private void drain(SimProcess life, Rpc rpc, Views own, Registers made, ViewAdmin asked) {
+    private void followChanges(
+            SimProcess life, Rpc rpc, Views own, Registers made, ViewAdmin asked, RegisterTransfer transfer) {
         if (world.bug() == ViewBug.DRAINS_UNSEEN) {
             own.onChange(known -> {
                 if (known.next().isEmpty()) {
                     asked.removeDrained(id(), known.current());
                 }
             });
-            return;
         }
         ReplicationQueue noChunks = new ReplicationQueue(life, rpc, store, Set::of);
-        new DrainCompletion(
-                        new RepairContext(
-                                life,
-                                rpc,
-                                store,
-                                own,
-                                new ChunkHandoff(life, rpc, store, noChunks, own, new Bandwidth(life, 1 << 20))),
-                        made,
-                        noChunks,
-                        asked)
+        ChunkHandoff handoff = new ChunkHandoff(life, rpc, store, noChunks, own, new Bandwidth(life, 1 << 20));
+        RepairContext node = new RepairContext(life, rpc, store, own, handoff);
+        RetentionTimes times = RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1));
+        AntiEntropy antiEntropy = new AntiEntropy(node, made, UploadsElsewhere::new, times);
+        // It runs only for a drain. Its rounds would repair what a planted bug breaks.
+        antiEntropy.pause();
+        CompletableFuture<Ownership> drains = new CompletableFuture<>();
+        drains.thenRun(antiEntropy::start);
+        Consumer<Ownership> watch = known ->
+                known.current().member(id()).filter(ViewMember::draining).ifPresent(self -> drains.complete(known));
+        own.ownership().ifPresent(watch);
+        own.onChange(watch);
+        Handover handover = new Handover(node, antiEntropy, UploadsElsewhere::new, times, () -> 1 << 20);
+        new OwnershipChange(
+                        own, transfer, antiEntropy, handover, new Drain(node, antiEntropy, handover, noChunks, asked))
                 .start();
     }
 

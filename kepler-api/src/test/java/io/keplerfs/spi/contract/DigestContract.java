@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Ballot;
-import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -53,13 +52,10 @@ interface DigestContract extends StoreUnderTest {
         } else {
             tables.referencesAfter(null, Integer.MAX_VALUE).stream()
                     .filter(Reference::isLive)
-                    .filter(reference -> tables.chunk(reference.chunk())
-                            .filter(row -> row.state() == ChunkRow.State.LIVE)
-                            .isPresent())
                     .forEach(reference -> count(
                             sums,
                             DigestCell.of(reference.chunk()),
-                            Digest.of(reference.chunk(), reference.pin().upload())));
+                            Digest.of(reference.chunk(), reference.pin().upload(), tables.isLive(reference.chunk()))));
         }
         return sums;
     }
@@ -86,9 +82,9 @@ interface DigestContract extends StoreUnderTest {
     private static Digest itemsOf(Store.Snapshot tables, DigestCell cell) {
         return cell.kind() == DigestKind.REGISTERS
                 ? tables.registersIn(cell).stream().map(AcceptedBallot::digest).reduce(Digest.ZERO, Digest::plus)
-                : tables.referencesIn(cell).stream()
-                        .map(reference ->
-                                Digest.of(reference.chunk(), reference.pin().upload()))
+                : tables.referencesIn(cell, null, Integer.MAX_VALUE).stream()
+                        .map(reference -> Digest.of(
+                                reference.chunk(), reference.pin().upload(), tables.isLive(reference.chunk())))
                         .reduce(Digest.ZERO, Digest::plus);
     }
 
@@ -120,19 +116,36 @@ interface DigestContract extends StoreUnderTest {
     }
 
     @Test
-    default void aReferenceCountsWhileItIsLiveAndItsChunkIsToo() {
+    default void aReferenceCountsWhileItIsLiveAndIsNegatedWithoutItsBytes() {
         ChunkId chunk = ChunkId.of(ByteBuffer.wrap(randomBytes(100, 1)));
         write(tables -> tables.pin(chunk, pin(1)));
-        assertThat(sums(DigestKind.CHUNKS)).as("bytes are missing").isEmpty();
+        assertThat(sums(DigestKind.CHUNKS))
+                .as("bytes are missing")
+                .containsValue(Digest.ZERO.minus(Digest.of(chunk, version(1), true)));
 
         stored(randomBytes(100, 1));
         int partition = DigestCell.of(chunk).partition();
-        assertThat(sums(DigestKind.CHUNKS)).isEqualTo(Map.of(partition, Digest.of(chunk, version(1))));
+        assertThat(sums(DigestKind.CHUNKS)).isEqualTo(Map.of(partition, Digest.of(chunk, version(1), true)));
 
         write(tables -> tables.confirm(version(1), null, 100));
         assertThat(sums(DigestKind.CHUNKS)).hasSize(1);
         write(tables -> tables.release(version(1), 100));
         assertThat(sums(DigestKind.CHUNKS)).isEmpty();
+    }
+
+    @Test
+    default void theLiveReferencesOfACellComeInPages() {
+        ChunkId chunk = ChunkId.of(ByteBuffer.wrap(randomBytes(100, 1)));
+        write(tables -> {
+            List.of(1, 2, 3, 4).forEach(upload -> tables.pin(chunk, pin(upload)));
+            tables.release(version(2), 1);
+        });
+
+        List<Reference> first = read(tables -> tables.referencesIn(DigestCell.of(chunk), null, 2));
+        List<Reference> rest = read(tables -> tables.referencesIn(DigestCell.of(chunk), first.get(1), 2));
+
+        assertThat(first).extracting(Reference::pin).containsExactly(pin(1), pin(3));
+        assertThat(rest).extracting(Reference::pin).containsExactly(pin(4));
     }
 
     @Test

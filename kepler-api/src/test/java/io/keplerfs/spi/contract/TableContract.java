@@ -276,4 +276,14 @@ interface TableContract extends StoreUnderTest {
         assertThat(this.<Optional<byte[]>>read(snapshot -> snapshot.setting("empty")))
                 .hasValue(new byte[0]);
     }
+
+    @Test
+    default void aTaskIsFoundByKindIdAndTarget() {
+        QueueRow task = new QueueRow("greet", new byte[] {1}, node(1), 1, "test", 0, 0, 0);
+        QueueRow other = new QueueRow("greet", new byte[] {1}, node(2), 1, "test", 0, 0, 0);
+        write(tables -> tables.enqueue(task));
+
+        assertThat(this.<Boolean>read(tables -> tables.hasTask(task.dueAt(7)))).isTrue();
+        assertThat(this.<Boolean>read(tables -> tables.hasTask(other))).isFalse();
+    }
 }

@@ -1,0 +1,116 @@
+package io.keplerfs.repair;
+
+import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.Transport;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.view.Ownership;
+import io.keplerfs.view.View;
+import io.keplerfs.view.ViewAdmin;
+import io.keplerfs.wire.WireWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes a draining node from the view once the owners hold everything on its disk. Confined to the loop.
+ *
+ * <p>It waits until {@link AntiEntropy} has found all owners equal, has them check their copies, and leaves unless it still
+ * {@linkplain ReplicationQueue#owes owes} something else. An owner that is down holds it up until it returns or is evicted.
+ */
+public final class Drain {
+    /** The progress of a node that is not draining. */
+    public static final long NOT_DRAINING = -1;
+
+    private static final Duration CHECK_EVERY = Duration.ofMillis(500);
+    private static final Logger log = LoggerFactory.getLogger(Drain.class);
+
+    private final RepairContext node;
+    private final AntiEntropy antiEntropy;
+    private final Handover handover;
+    private final ReplicationQueue queue;
+    private final ViewAdmin viewAdmin;
+    private long stage;
+
+    /** Also serves {@link MessageKind#DRAIN_PROGRESS}, which returns {@code long left}: what the owners may still lack. */
+    public Drain(
+            RepairContext node,
+            AntiEntropy antiEntropy,
+            Handover handover,
+            ReplicationQueue queue,
+            ViewAdmin viewAdmin) {
+        this.node = node;
+        this.antiEntropy = antiEntropy;
+        this.handover = handover;
+        this.queue = queue;
+        this.viewAdmin = viewAdmin;
+        node.rpc()
+                .serve(
+                        MessageKind.DRAIN_PROGRESS,
+                        (from, head, body, responder) -> node.loop().execute(() -> answer(responder)));
+    }
+
+    private void answer(Transport.Responder responder) {
+        long left = node.isIn(stage) ? antiEntropy.lackingAtOwners() : NOT_DRAINING;
+        responder.respond(Message.of(new WireWriter().int64(left).toBuffer()));
+    }
+
+    /** Begins if a view has settled in which this node drains. */
+    void follow(Ownership now) {
+        if (now.stage() != stage && now.next().isEmpty() && node.isDraining(now.current())) {
+            stage = now.stage();
+            step(now, null);
+        }
+    }
+
+    /** @param verified the last chunk that the owners have checked */
+    private void step(Ownership settled, @Nullable ChunkId verified) {
+        if (!node.isIn(settled.stage())) {
+            return;
+        }
+        Runnable again = () -> node.loop().schedule(CHECK_EVERY, () -> step(settled, verified));
+        if (antiEntropy.comparedEpoch() != settled.current().epoch()) {
+            again.run();
+            return;
+        }
+        node.loop()
+                .when(
+                        node.store().read(tables -> tables.chunksAfter(verified, DigestMessages.MAX_VERIFIED)),
+                        (rows, failure) -> {
+                            if (rows == null) {
+                                again.run();
+                            } else if (rows.isEmpty()) {
+                                leave(settled.current()).whenComplete((left, refused) -> again.run());
+                            } else {
+                                verify(settled, rows, again);
+                            }
+                        });
+    }
+
+    private void verify(Ownership settled, List<ChunkRow> rows, Runnable again) {
+        List<ChunkRow> live =
+                rows.stream().filter(row -> row.state() == ChunkRow.State.LIVE).toList();
+        node.loop().when(handover.verified(settled, live, false), (good, failure) -> {
+            if (live.equals(good)) {
+                step(settled, rows.get(rows.size() - 1).id());
+            } else {
+                again.run();
+            }
+        });
+    }
+
+    private CompletableFuture<View> leave(View view) {
+        return node.loop().onLoop(queue.owes()).thenCompose(owes -> {
+            if (owes) {
+                return CompletableFuture.completedFuture(view);
+            }
+            log.info("{}: the owners hold all chunks and registers of this node; leaving the view", view);
+            return viewAdmin.removeDrained(node.self(), view);
+        });
+    }
+}

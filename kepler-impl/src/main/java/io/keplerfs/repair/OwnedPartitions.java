@@ -1,0 +1,99 @@
+package io.keplerfs.repair;
+
+import io.keplerfs.ring.Ring;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import io.keplerfs.view.View;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The partitions that this node owns in a view, and the nodes from which it must learn their references. Immutable. */
+final class OwnedPartitions {
+    private final RepairContext node;
+    private final View view;
+    private final @Nullable View before;
+    private final BitSet owned = new BitSet();
+    private final BitSet gained = new BitSet();
+
+    /** Partitions whose earlier owners are unknown, or mostly gone. Any member may know their references. */
+    private final BitSet orphaned = new BitSet();
+
+    /** @param informed the last view in which this node knew the references of all its partitions */
+    OwnedPartitions(RepairContext node, View view, @Nullable View informed) {
+        this.node = node;
+        this.view = view;
+        this.before = informed != null && informed.clusterId().equals(view.clusterId()) ? informed : null;
+        boolean skippedViews = before == null || view.epoch() > before.epoch() + 1;
+        for (int partition = 0; partition < view.ring().partitions(); partition++) {
+            if (view.ring().owners(partition).contains(node.self())) {
+                owned.set(partition);
+                gained.set(partition, !earlierOwners(partition).contains(node.self()));
+                orphaned.set(
+                        partition, skippedViews || (gained.get(partition) && !mostEarlierOwners(partition, view::has)));
+            }
+        }
+    }
+
+    View view() {
+        return view;
+    }
+
+    /** The partitions that this node does not own. */
+    BitSet foreign() {
+        BitSet foreign = (BitSet) owned.clone();
+        foreign.flip(0, view.ring().partitions());
+        return foreign;
+    }
+
+    /** The partitions that this node shares with each other owner. */
+    Map<NodeId, BitSet> shared() {
+        return node.byOwner(view, owned);
+    }
+
+    /** The partitions whose references this node should take from each member. */
+    Map<NodeId, BitSet> sources() {
+        Map<NodeId, BitSet> sources = before == null ? new HashMap<>() : node.byOwner(before, gained);
+        if (!orphaned.isEmpty()) {
+            view.ids()
+                    .forEach(member -> sources.computeIfAbsent(member, first -> new BitSet())
+                            .or(orphaned));
+        }
+        sources.keySet().removeIf(source -> source.equals(node.self()) || !view.has(source));
+        return sources;
+    }
+
+    /** Whether these {@link #sources} together know every reference that a majority of the earlier owners knew. */
+    boolean areEnough(Set<NodeId> read) {
+        return orphaned.isEmpty()
+                ? gained.stream().allMatch(partition -> mostEarlierOwners(partition, read::contains))
+                : view.ids().stream().allMatch(member -> member.equals(node.self()) || read.contains(member));
+    }
+
+    /** How urgently this node needs a chunk that it has gained. Empty for any other chunk. */
+    Optional<Priority> priorityOf(ChunkId chunk) {
+        int partition = view.ring().partitionOf(chunk);
+        List<NodeId> earlier = earlierOwners(partition);
+        // Owners that left the view took their copies with them. A draining owner still has its copy.
+        int left = (int) earlier.stream().filter(view::has).count();
+        // A cluster that has just grown beyond one node needs more copies than it had before.
+        int wanted = Math.max(earlier.size(), view.ring().owners(partition).size());
+        Priority priority = before == null ? Priority.UNDER_REPLICATED : Priority.ofCopiesLeft(left, wanted);
+        return gained.get(partition) ? Optional.of(priority) : Optional.empty();
+    }
+
+    private List<NodeId> earlierOwners(int partition) {
+        return before == null ? List.of() : before.ring().owners(partition);
+    }
+
+    private boolean mostEarlierOwners(int partition, Predicate<NodeId> counts) {
+        List<NodeId> earlier = earlierOwners(partition);
+        return earlier.stream().filter(counts).count() >= Ring.majority(earlier.size());
+    }
+}

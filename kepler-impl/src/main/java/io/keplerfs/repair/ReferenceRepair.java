@@ -1,0 +1,234 @@
+package io.keplerfs.repair;
+
+import io.keplerfs.repair.DigestMessages.Lacking;
+import io.keplerfs.repair.DigestMessages.ReferenceEntry;
+import io.keplerfs.repair.RegisterRepair.ImportResult;
+import io.keplerfs.repair.UploadNeedCheck.Verdict;
+import io.keplerfs.replication.ChunkRef;
+import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.DigestCell;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.Reference;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the references that another node has and this owner lacks, and queues copies of the chunks whose bytes are missing.
+ * Thread-safe.
+ *
+ * <p>A reference is copied unless this node has released its upload. A node that was away for long may bring references that this
+ * one has released and forgotten. So the register is asked about old ones.
+ */
+final class ReferenceRepair {
+    private final RepairContext node;
+    private final Supplier<UploadNeedCheck> needCheck;
+    private final long rememberedMillis;
+    private final Function<ChunkId, Optional<Priority>> gained;
+    private final long maxQueued;
+
+    /**
+     * What became of some references.
+     *
+     * @param counts its retries are copies that found no room in the queue
+     * @param lacking chunks whose bytes the other node has and this one still needs
+     */
+    record Imported(ImportResult counts, List<ChunkId> lacking) {}
+
+    /**
+     * @param remembered how long this node remembers that it has released an upload
+     * @param gained the priority of a chunk that this node has just come to own, else empty
+     * @param maxQueued most copies that this node queues for itself
+     */
+    ReferenceRepair(
+            RepairContext node,
+            Supplier<UploadNeedCheck> needCheck,
+            Duration remembered,
+            Function<ChunkId, Optional<Priority>> gained,
+            long maxQueued) {
+        this.node = node;
+        this.needCheck = needCheck;
+        this.rememberedMillis = remembered.toMillis();
+        this.gained = gained;
+        this.maxQueued = maxQueued;
+    }
+
+    /** Reads this node's next references in these cells for another node. Fewer than a full page are the last ones. */
+    List<ReferenceEntry> page(Store.Snapshot tables, List<DigestCell> ascending, @Nullable Reference cursor) {
+        int first = cursor == null ? -1 : DigestCell.of(cursor.chunk()).index();
+        List<Reference> page = new ArrayList<>();
+        for (DigestCell cell : ascending) {
+            int room = DigestMessages.MAX_ROWS - page.size();
+            if (room > 0 && cell.index() >= first) {
+                page.addAll(tables.referencesIn(cell, cell.index() == first ? cursor : null, room));
+            }
+        }
+        // No register knows the pending writes of this node, so their references never count as old.
+        Predicate<VersionId> pending = needCheck.get().neededHere(tables);
+        long oldMillis = node.loop().time().millis() - rememberedMillis;
+        return page.stream()
+                .map(reference -> new ReferenceEntry(
+                        reference,
+                        sizeIn(ChunkRow.State.LIVE, tables, reference.chunk()),
+                        reference.sinceMillis() < oldMillis
+                                && !pending.test(reference.pin().upload())))
+                .toList();
+    }
+
+    private static int sizeIn(ChunkRow.State state, Store.Snapshot tables, ChunkId chunk) {
+        return tables.chunk(chunk)
+                .filter(row -> row.state() == state)
+                .map(ChunkRow::sizeBytes)
+                .orElse(0);
+    }
+
+    /** Completes when each of these references is durable here, or is known to be released. */
+    CompletableFuture<Imported> take(NodeId from, List<ReferenceEntry> theirs) {
+        record Before(List<Pin> doubtful, long queued) {}
+        Map<Pin, Verdict> verdicts = new ConcurrentHashMap<>();
+        return node.store()
+                .read(tables ->
+                        new Before(doubtful(tables, theirs), tables.copiesQueued(Set.of(node.self()), maxQueued)))
+                .thenCompose(before -> CompletableFuture.allOf(before.doubtful().stream()
+                                .map(pin -> judge(from, pin).thenAccept(verdict -> verdicts.put(pin, verdict)))
+                                .toArray(CompletableFuture[]::new))
+                        .thenCompose(judged ->
+                                node.store().write(tables -> store(tables, theirs, verdicts, before.queued()))));
+    }
+
+    /** A new owner has forgotten nothing, so it asks no register. */
+    private List<Pin> doubtful(Store.Snapshot tables, List<ReferenceEntry> theirs) {
+        return theirs.stream()
+                .filter(entry -> entry.old() && gained.apply(entry.chunk()).isEmpty() && !isKnown(tables, entry))
+                .map(entry -> entry.reference().pin())
+                .distinct()
+                .toList();
+    }
+
+    private static boolean isKnown(Store.Snapshot tables, ReferenceEntry entry) {
+        return tables.reference(entry.chunk(), entry.upload())
+                .filter(Reference::isLive)
+                .isPresent();
+    }
+
+    /** Asks the register about an old upload. If no version needs it, the node that still has its references releases them. */
+    private CompletableFuture<Verdict> judge(NodeId holder, Pin pin) {
+        return needCheck
+                .get()
+                .judge(pin)
+                .thenCompose(verdict -> verdict == Verdict.NOT_NEEDED
+                        ? node.handoff().release(pin.upload(), List.of(holder)).thenApply(queued -> verdict)
+                        : CompletableFuture.completedFuture(verdict));
+    }
+
+    private Imported store(
+            Store.Transaction tables, List<ReferenceEntry> theirs, Map<Pin, Verdict> verdicts, long queued) {
+        int taken = 0;
+        int skipped = 0;
+        Set<ChunkRef> lacking = new LinkedHashSet<>();
+        for (ReferenceEntry entry : theirs) {
+            Verdict verdict = verdicts.getOrDefault(entry.reference().pin(), Verdict.NEEDED);
+            if (verdict == Verdict.NOT_NEEDED || tables.hasReference(entry.upload(), Reference.State.DROPPED)) {
+                skipped++;
+                continue;
+            }
+            taken += isKnown(tables, entry) ? 0 : 1;
+            // In doubt the reference becomes an intent, which is checked again after a day.
+            tables.copyReference(verdict == Verdict.NEEDED ? entry.reference() : entry.asIntent());
+            int size = entry.sizeBytes() > 0 ? entry.sizeBytes() : sizeIn(ChunkRow.State.TRASH, tables, entry.chunk());
+            if (size > 0 && !tables.isLive(entry.chunk())) {
+                lacking.add(new ChunkRef(entry.chunk(), size));
+            }
+        }
+        int deferred = (int) lacking.stream()
+                .filter(chunk -> !queueCopy(tables, chunk, queued))
+                .count();
+        return new Imported(
+                new ImportResult(taken, deferred, skipped),
+                lacking.stream().map(ChunkRef::id).toList());
+    }
+
+    /** Returns false if the queue has no room. A task that is there already keeps its priority and its pause. */
+    private boolean queueCopy(Store.Transaction tables, ChunkRef chunk, long queued) {
+        Optional<Priority> moves = gained.apply(chunk.id());
+        Priority priority = moves.orElse(Priority.UNDER_REPLICATED);
+        QueueRow move = node.handoff().move(chunk, node.self(), priority);
+        List<QueueRow> tasks =
+                moves.isPresent()
+                        ? List.of(move)
+                        : tables.references(chunk.id(), 1).stream()
+                                .flatMap(first -> node
+                                        .handoff()
+                                        .hints(chunk, first.pin(), List.of(node.self()), priority, "anti-entropy")
+                                        .stream())
+                                .toList();
+        if (tables.hasTask(move) || tasks.stream().allMatch(tables::hasTask)) {
+            return true;
+        }
+        boolean fits = queued < limit(priority);
+        if (fits) {
+            tasks.forEach(tables::enqueue);
+        }
+        return fits;
+    }
+
+    /** Copies leave room in the queue for more urgent ones. */
+    private long limit(Priority priority) {
+        return priority == Priority.ONE_COPY_LEFT ? maxQueued : maxQueued * (priority.isShort() ? 3 : 2) / 4;
+    }
+
+    /**
+     * Checks this node's copies of those chunks to which it knows a reference, and queues the ones that it lacks.
+     *
+     * @param hash whether to hash even copies that were hashed in the last {@link Store#TRUSTED_FOR}
+     */
+    CompletableFuture<Lacking> verify(List<ChunkRef> chunks, boolean hash) {
+        List<ChunkId> lacking = new ArrayList<>();
+        return node.store()
+                .read(tables -> chunks.stream()
+                        .filter(chunk ->
+                                tables.references(chunk.id(), 1).stream().anyMatch(Reference::isLive))
+                        .toList())
+                .thenCompose(needed -> node.loop()
+                        .forEach(
+                                needed,
+                                chunk -> isWhole(chunk.id(), hash).thenCompose(whole -> {
+                                    if (whole) {
+                                        return CompletableFuture.completedFuture(true);
+                                    }
+                                    lacking.add(chunk.id());
+                                    return node.store().write(tables -> queueCopy(tables, chunk, 0));
+                                }))
+                        .thenApply(done -> new Lacking(
+                                lacking,
+                                hash
+                                        ? needed.stream()
+                                                .mapToLong(ChunkRef::sizeBytes)
+                                                .sum()
+                                        : 0)));
+    }
+
+    private CompletableFuture<Boolean> isWhole(ChunkId chunk, boolean hash) {
+        CompletableFuture<Boolean> whole = hash
+                ? node.store().readChunk(chunk, 0, ByteBuffer.allocate(0), true).thenApply(none -> true)
+                : node.store().isWhole(chunk);
+        return whole.exceptionally(missingOrUnreadable -> false);
+    }
+}

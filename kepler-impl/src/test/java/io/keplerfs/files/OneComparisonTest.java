@@ -1,0 +1,157 @@
+package io.keplerfs.files;
+
+import static io.keplerfs.files.VirtualCluster.HOUR;
+import static io.keplerfs.files.VirtualCluster.chunks;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.spi.DigestCell;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+
+/** Checks what collection, joins and drains get from the comparison of owners, and what it costs them. Runs under virtual time. */
+class OneComparisonTest {
+    private static byte[] ofChunks(int chunks) {
+        byte[] content = new byte[chunks * VirtualNode.CHUNK];
+        new Random(chunks).nextBytes(content);
+        return content;
+    }
+
+    private static Pin pin(int upload) {
+        return new Pin(new VersionId(new UUID(7, upload)), VirtualCluster.BUCKET, "key");
+    }
+
+    @Test
+    void theLastCopyStaysIfOnlyOwnersWithoutBytesKnowItsReference() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        ChunkId chunk = chunks(ofChunks(1)).get(0);
+        cluster.node(1).store().writeChunk(chunk, ByteBuffer.wrap(ofChunks(1)));
+        cluster.node(2).store().write(tables -> tables.pin(chunk, pin(1)));
+        cluster.node(3).crash();
+
+        cluster.pass(HOUR.multipliedBy(3));
+
+        assertThat(cluster.isLive(1, chunk)).isTrue();
+    }
+
+    @Test
+    void nothingIsCollectedWithoutAMajorityAndAPauseDoesNotStopIt() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        ChunkId chunk = chunks(ofChunks(1)).get(0);
+        cluster.node(1).store().writeChunk(chunk, ByteBuffer.wrap(ofChunks(1)));
+        cluster.pass(Duration.ofSeconds(10));
+        cluster.node(1).antiEntropy.pause();
+        cluster.node(2).crash();
+        cluster.node(3).crash();
+        cluster.pass(HOUR.multipliedBy(3));
+        assertThat(cluster.isLive(1, chunk)).isTrue();
+
+        cluster.node(2).restart();
+        cluster.pass(HOUR);
+        assertThat(cluster.isLive(1, chunk)).isFalse();
+    }
+
+    @Test
+    void aChunkIsCollectedAlthoughTheDigestsOfItsPartitionNeverMatch() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        cluster.put(1, "a", ofChunks(1));
+        cluster.delete(1, "a");
+        ChunkId neighbour = DigestCell.of(chunks(ofChunks(1)).get(0)).firstChunk();
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.COMPARE ? 500 : 0);
+
+        for (int write = 0; write < 600; write++) {
+            Pin pin = pin(write);
+            cluster.node(1 + write % 3).store().write(tables -> tables.pin(neighbour, pin));
+            cluster.pass(Duration.ofMillis(200));
+        }
+
+        assertThat(cluster.liveBytes()).isZero();
+    }
+
+    @Test
+    void collectingThousandsOfChunksTakesOneMessageForEachPairOfOwners() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        cluster.pass(Duration.ofSeconds(10));
+        for (int i = 0; i < 2_500; i++) {
+            ByteBuffer bytes = ByteBuffer.allocate(8).putLong(0, i);
+            cluster.nodes.forEach(node -> node.store().writeChunk(ChunkId.of(bytes), bytes));
+        }
+        List<Set<NodeId>> requests = recordComparisons(cluster);
+
+        cluster.pass(HOUR.multipliedBy(2));
+
+        assertThat(cluster.liveBytes()).isZero();
+        assertThat(requests).hasSizeLessThanOrEqualTo(2 * 6);
+    }
+
+    @Test
+    void afterAJoinTheOwnersCompareOnlyWithTheNewNode() {
+        VirtualCluster cluster = new VirtualCluster(5);
+        cluster.pass(Duration.ofMinutes(2));
+        List<Set<NodeId>> requests = recordComparisons(cluster);
+
+        NodeId joined = cluster.join().id();
+        cluster.pass(Duration.ofSeconds(30));
+
+        assertThat(requests).isNotEmpty().allMatch(pair -> pair.contains(joined));
+    }
+
+    private static List<Set<NodeId>> recordComparisons(VirtualCluster cluster) {
+        List<Set<NodeId>> requests = new ArrayList<>();
+        cluster.network.courier((from, to, kind) -> {
+            if (kind == MessageKind.COMPARE) {
+                requests.add(Set.of(from, to));
+            }
+            return 0;
+        });
+        return requests;
+    }
+
+    @Test
+    void aFormerOwnerFreesAFileWhoseReleaseWentOnlyToTheOwners() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        for (int i = 0; i < 20; i++) {
+            cluster.put(1, "file-" + i, Arrays.copyOf(VirtualCluster.content(i), VirtualNode.CHUNK));
+        }
+        cluster.join();
+        for (int i = 0; i < 20; i++) {
+            cluster.delete(1, "file-" + i);
+        }
+
+        cluster.pass(HOUR.multipliedBy(3));
+
+        assertThat(cluster.liveBytes()).isZero();
+    }
+
+    @Test
+    void aDrainWaitsUntilEveryOwnerHasTheBytesThatOnlyTheDrainingNodeHad() {
+        VirtualCluster cluster = new VirtualCluster(4);
+        VirtualNode leaving = cluster.node(4);
+        ChunkId chunk = chunks(ofChunks(1)).get(0);
+        cluster.node(1).parts.queue().pauseCopies();
+        leaving.store().writeChunk(chunk, ByteBuffer.wrap(ofChunks(1)));
+        leaving.store().write(tables -> tables.pin(chunk, pin(1)));
+        BooleanSupplier left =
+                () -> !leaving.views.ownership().orElseThrow().newest().has(leaving.id());
+
+        cluster.await(leaving.viewAdmin.drain(leaving.id()));
+        cluster.pass(HOUR.multipliedBy(3));
+        assertThat(left.getAsBoolean()).isFalse();
+
+        cluster.node(1).parts.queue().resumeCopies();
+        cluster.until(left);
+        assertThat(List.of(1, 2, 3)).allMatch(node -> cluster.isLive(node, chunk));
+    }
+}

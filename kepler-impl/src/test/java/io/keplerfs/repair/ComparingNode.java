@@ -1,0 +1,52 @@
+package io.keplerfs.repair;
+
+import io.keplerfs.register.Registers;
+import io.keplerfs.replication.Bandwidth;
+import io.keplerfs.replication.ChunkHandoff;
+import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.rpc.Rpc;
+import io.keplerfs.sim.SimNetwork;
+import io.keplerfs.sim.SimProcess;
+import io.keplerfs.spi.Store;
+import io.keplerfs.view.Views;
+import java.util.List;
+import java.util.Set;
+
+/** A node in view 5 that compares and collects, under virtual time. Its queue delivers nothing. */
+final class ComparingNode {
+    final RepairContext context;
+    final AntiEntropy antiEntropy;
+    final ChunkExplainer explainer;
+    private final RetentionTimes ages;
+
+    ComparingNode(
+            SimNetwork network, SimProcess loop, Store store, List<Long> members, RetentionTimes ages, long maxQueued) {
+        this.ages = ages;
+        Rpc rpc = network.attach(store.nodeId(), loop);
+        Views views = RepairControlServerTest.views(loop, rpc, store, members);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
+        context = new RepairContext(
+                loop,
+                rpc,
+                store,
+                views,
+                new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST)));
+        // These nodes have no registers, so they need no clock for ballots.
+        Registers registers = new Registers(loop, rpc, null, views);
+        antiEntropy =
+                new AntiEntropy(context, registers, UploadsElsewhere::new, ages, maxQueued, PlantedRepairBug.NONE);
+        explainer = new ChunkExplainer(context, antiEntropy, ages);
+    }
+
+    static ComparingNode start(
+            SimNetwork network, SimProcess loop, Store store, List<Long> members, RetentionTimes ages) {
+        ComparingNode node = new ComparingNode(network, loop, store, members, ages, ReplicationQueue.LONG_QUEUE);
+        node.antiEntropy.start();
+        return node;
+    }
+
+    void collect(long bytesPerSecond) {
+        Handover handover = new Handover(context, antiEntropy, UploadsElsewhere::new, ages, () -> bytesPerSecond);
+        new GarbageCollector(context, antiEntropy, handover, ages).start();
+    }
+}
