@@ -41,7 +41,7 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
     /** Time for the confirmation of a version that was replaced at once. */
     private static final Duration FIRST_DELAY = Duration.ofMillis(500);
     /** The owners run the same task one after the other. Usually the first has done the work when the others look. */
-    private static final Duration RANK_DELAY = Duration.ofSeconds(20);
+    private static final Duration RANK_DELAY = Duration.ofSeconds(5);
 
     private static final Logger log = LoggerFactory.getLogger(ReplacedVersionCleanup.class);
 

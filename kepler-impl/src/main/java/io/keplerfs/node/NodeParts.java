@@ -75,6 +75,7 @@ public final class NodeParts {
     private final RepairControlServer repairServer;
     private final EmbeddedCluster cluster;
     private final ViewProposer proposer;
+    private final TombstoneSweep tombstoneSweep;
     private final CopyReporter copyReporter;
 
     /** Starts the parts that work by themselves, in this order, on the loop. */
@@ -156,7 +157,7 @@ public final class NodeParts {
         Registers registers = new Registers(loop, rpc, environment.clock(), views);
         TombstoneRemovalRpc tombstones = new TombstoneRemovalRpc(loop, rpc, store, views, views);
         tombstones.start();
-        TombstoneSweep tombstoneSweep = new TombstoneSweep(loop, store, views, tombstones);
+        tombstoneSweep = new TombstoneSweep(loop, store, views, tombstones);
         RegisterTransfer registerTransfer = new RegisterTransfer(loop, rpc, store, views);
         proposer = new ViewProposer(loop, rpc, views, registers, membership::members, policy.views());
         merge.set(new ClusterMerge(loop, views, proposer));
@@ -303,6 +304,10 @@ public final class NodeParts {
                 new NodeMonitor(label, environment, rpc, views, proposer, copyReporter, cluster.forGateway());
         monitor.start();
         return monitor;
+    }
+
+    TombstoneSweep tombstoneSweep() {
+        return tombstoneSweep;
     }
 
     StatusService status() {

@@ -4,6 +4,9 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Refuses late writes to files after their tombstones were removed. There is one floor per shard: a ballot above all
@@ -37,13 +40,17 @@ final class BallotFloor {
         return untouched ? new RegisterRow(key, of(tables, key), Ballot.ZERO, row.value(), row.memory(), false) : row;
     }
 
-    /** Raises the floor above every ballot that the row has promised or accepted. */
-    static void raiseAbove(Store.Transaction tables, RegisterRow row) {
-        RegisterRow floor = tables.register(keyOf(row.key()));
-        long above = Math.max(row.promised().time(), row.accepted().time()) + 1;
-        if (above > floor.promised().time()) {
-            Ballot raised = new Ballot(above, Ballot.ZERO.node());
-            tables.putRegister(new RegisterRow(floor.key(), raised, Ballot.ZERO, floor.value(), floor.memory(), false));
-        }
+    /** Raises the floors of their shards above every ballot that the rows have promised or accepted. */
+    static void raiseAbove(Store.Transaction tables, List<RegisterRow> rows) {
+        Map<RegisterKey, Long> highest = new TreeMap<>();
+        rows.forEach(row -> highest.merge(
+                keyOf(row.key()), Math.max(row.promised().time(), row.accepted().time()), Math::max));
+        highest.forEach((key, time) -> {
+            RegisterRow floor = tables.register(key);
+            if (time >= floor.promised().time()) {
+                Ballot raised = new Ballot(time + 1, Ballot.ZERO.node());
+                tables.putRegister(new RegisterRow(key, raised, Ballot.ZERO, floor.value(), floor.memory(), false));
+            }
+        });
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
@@ -14,14 +15,19 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,12 +43,15 @@ import org.slf4j.LoggerFactory;
  *       of the key.
  * </ul>
  *
+ * <p>Each member also says whether it has anything of the last shard in the request. One that has nothing would agree to all
+ * older tombstones of that shard, so the caller need not ask it again in this stage.
+ *
  * <p>An owner that removes a row also raises the {@link BallotFloor} of the shard, so that no write from before the
  * delete is accepted later. See docs/protocol.md#tombstones-and-floors.
  *
  * <pre>
  * request     u8 kind | long stage | bool remove | list of (register, ballot accepted)
- * answer      bool same stage | list of bool agreed
+ * answer      bool same stage | list of bool agreed | bool concerned with the last shard
  * </pre>
  */
 public final class TombstoneRemovalRpc {
@@ -58,6 +67,22 @@ public final class TombstoneRemovalRpc {
 
         void write(WireWriter out) {
             out.register(key).ballot(accepted);
+        }
+    }
+
+    /**
+     * The result of one batch.
+     *
+     * @param removed number of tombstones, 0 if a member did not answer
+     * @param concerned the members that must be asked about further tombstones of the batch's last shard
+     */
+    public record Removal(int removed, List<NodeId> concerned) {}
+
+    private record Vote(List<Boolean> agreed, boolean concerned) {
+        static final Vote NONE = new Vote(List.of(), true);
+
+        boolean agrees(int at) {
+            return at < agreed.size() && agreed.get(at);
         }
     }
 
@@ -106,151 +131,140 @@ public final class TombstoneRemovalRpc {
      *
      * @param rows rows of this node's store, at most {@link #MAX_BATCH}
      * @param stage the current stage. Ownership must be settled
-     * @param members all members of the view
-     * @return how many were removed here, 0 if a member did not answer. Completes on the loop
+     * @param members all members of the view, or those that are {@linkplain Removal#concerned concerned}
+     * @return completes on the loop, and never fails
      */
-    public CompletableFuture<Integer> remove(
+    public CompletableFuture<Removal> remove(
             List<RegisterRow> rows, long stage, Collection<NodeId> members, Duration timeout) {
         List<Tombstone> tombstones = rows.stream()
                 .map(row -> new Tombstone(row.key(), row.accepted()))
                 .toList();
-        CompletableFuture<Integer> removed = new CompletableFuture<>();
-        ask(tombstones, stage, false, members, timeout, agreed -> {
-            if (agreed.isEmpty()) {
-                removed.complete(0);
-            } else {
-                ask(agreed, stage, true, members, timeout, gone -> removed.complete(agreed.size()));
-            }
+        return ask(tombstones, stage, false, members, timeout).thenCompose(votes -> {
+            List<Tombstone> agreed = agreed(tombstones, votes.values());
+            Set<NodeId> owners = new TreeSet<>();
+            ownersByShard(agreed).values().forEach(sets -> owners.addAll(sets.owners()));
+            votes.values().removeIf(vote -> !vote.concerned());
+            return ask(agreed, stage, true, owners, timeout)
+                    .thenApply(gone -> new Removal(agreed.size(), List.copyOf(votes.keySet())));
         });
-        return removed;
     }
 
-    private void ask(
-            List<Tombstone> tombstones,
-            long stage,
-            boolean remove,
-            Collection<NodeId> members,
-            Duration timeout,
-            Consumer<List<Tombstone>> then) {
+    private Map<RegisterKey, OwnerSets> ownersByShard(List<Tombstone> tombstones) {
+        Map<RegisterKey, OwnerSets> owners = new HashMap<>();
+        tombstones.forEach(one -> owners.computeIfAbsent(shardOf(one.key()), shard -> ownerLookup.ownersOf(one.key())));
+        return owners;
+    }
+
+    /** The lowest key of the register's shard. */
+    public static RegisterKey shardOf(RegisterKey register) {
+        return new RegisterKey(register.bucket(), register.shard(), "");
+    }
+
+    private CompletableFuture<Map<NodeId, Vote>> ask(
+            List<Tombstone> tombstones, long stage, boolean remove, Collection<NodeId> members, Duration timeout) {
         byte[] request = new WireWriter()
                 .u8(MessageKind.TOMBSTONES.code())
                 .int64(stage)
                 .bool(remove)
                 .list(tombstones, (out, tombstone) -> tombstone.write(out))
                 .toBytes();
-        Map<NodeId, List<Boolean>> answers = new HashMap<>();
-        List<NodeId> waiting = new ArrayList<>(members);
-        for (NodeId member : members) {
-            Message message = Message.of(java.nio.ByteBuffer.wrap(request));
-            loop.when(rpc.call(member, Lane.CONTROL, message, timeout), (answer, failure) -> {
-                if (answer != null) {
-                    answers.put(member, read(member, answer, tombstones.size()));
-                }
-                waiting.remove(member);
-                if (waiting.isEmpty()) {
-                    then.accept(agreed(tombstones, members, answers));
-                }
-            });
-        }
+        Map<NodeId, Vote> votes = new TreeMap<>();
+        return CompletableFuture.allOf(members.stream()
+                        .map(member -> loop.onLoop(
+                                        rpc.call(member, Lane.CONTROL, Message.of(ByteBuffer.wrap(request)), timeout))
+                                .handle((answer, silent) -> votes.put(
+                                        member, answer == null ? Vote.NONE : read(member, answer, tombstones.size()))))
+                        .toArray(CompletableFuture[]::new))
+                .thenApply(all -> votes);
     }
 
-    private List<Tombstone> agreed(
-            List<Tombstone> tombstones, Collection<NodeId> members, Map<NodeId, List<Boolean>> answers) {
-        List<Tombstone> agreed = new ArrayList<>();
-        for (int i = 0; i < tombstones.size(); i++) {
-            int at = i;
-            long yes = answers.values().stream()
-                    .filter(answer -> at < answer.size() && answer.get(at))
-                    .count();
-            int needed = plantedBug == PlantedRegisterBug.SWEEP_WITHOUT_ALL ? members.size() - 1 : members.size();
-            if (yes >= needed) {
-                agreed.add(tombstones.get(i));
-            }
-        }
-        return agreed;
+    private List<Tombstone> agreed(List<Tombstone> tombstones, Collection<Vote> votes) {
+        int tolerated = plantedBug == PlantedRegisterBug.SWEEP_WITHOUT_ALL ? 1 : 0;
+        return IntStream.range(0, tombstones.size())
+                .filter(at -> votes.stream().filter(vote -> !vote.agrees(at)).count() <= tolerated)
+                .mapToObj(tombstones::get)
+                .toList();
     }
 
-    private static List<Boolean> read(NodeId member, Message answer, int expected) {
+    private static Vote read(NodeId member, Message answer, int expected) {
         try {
             WireReader in = new WireReader(answer.head());
-            List<Boolean> agreed = in.bool() ? in.list(WireReader::bool) : List.of();
-            return agreed.size() == expected ? agreed : List.of();
+            Vote vote = in.bool() ? new Vote(in.list(WireReader::bool), in.bool()) : Vote.NONE;
+            return vote.agreed().size() == expected ? vote : Vote.NONE;
         } catch (MalformedMessageException malformed) {
             log.warn("node {} sent an unreadable answer about tombstones: {}", member, malformed.getMessage());
-            return List.of();
+            return Vote.NONE;
         }
     }
 
     private void answer(WireReader head, Transport.Responder responder) {
-        long stage;
-        boolean remove;
-        List<Tombstone> tombstones;
-        try {
-            stage = head.int64();
-            remove = head.bool();
-            tombstones = head.list(Tombstone::read);
-            head.end();
-        } catch (MalformedMessageException malformed) {
-            responder.fail("malformed TOMBSTONES: " + malformed.getMessage());
-            return;
-        }
+        long stage = head.int64();
+        boolean remove = head.bool();
+        List<Tombstone> tombstones = head.list(Tombstone::read);
+        head.end();
         loop.execute(() -> {
-            List<Boolean> owned = new ArrayList<>();
-            for (Tombstone tombstone : tombstones) {
-                OwnerSets ownerSets = ownerLookup.ownersOf(tombstone.key());
-                if (ownerSets.stage() != stage || ownerSets.sets().size() != 1) {
-                    responder.respond(otherStage());
-                    return;
+            Map<RegisterKey, OwnerSets> shards = ownersByShard(tombstones);
+            boolean settled = shards.values().stream()
+                    .allMatch(owners -> owners.stage() == stage && owners.sets().size() == 1);
+            shards.values().removeIf(owners -> !owners.owners().contains(rpc.self()));
+            CompletableFuture<WireWriter> answer = store.write(tables -> settled && gate.stage(tables) == stage
+                    ? decide(tables, remove, tombstones, shards.keySet())
+                    : new WireWriter().bool(false));
+            answer.whenComplete((vote, failure) -> {
+                if (failure != null) {
+                    responder.fail("TOMBSTONES failed in the store of " + rpc.self() + ": " + failure);
+                } else {
+                    responder.respond(Message.of(vote.toBuffer()));
                 }
-                owned.add(ownerSets.owners().contains(rpc.self()));
-            }
-            decide(stage, remove, tombstones, owned, responder);
+            });
         });
     }
 
-    private static Message otherStage() {
-        return Message.of(new WireWriter().bool(false).toBuffer());
-    }
-
-    private void decide(
-            long stage,
-            boolean remove,
-            List<Tombstone> tombstones,
-            List<Boolean> owned,
-            Transport.Responder responder) {
-        CompletableFuture<Message> answer = store.write(tables -> {
-            if (gate.stage(tables) != stage) {
-                return otherStage();
-            }
-            List<Boolean> agreed = new ArrayList<>();
-            for (int i = 0; i < tombstones.size(); i++) {
-                boolean agrees =
-                        owned.get(i) ? agrees(tables, tombstones.get(i)) : dropFormerRow(tables, tombstones.get(i));
-                agreed.add(agrees);
-                if (remove && agrees && owned.get(i)) {
-                    removeRow(tables, tombstones.get(i));
+    private WireWriter decide(
+            Store.Transaction tables, boolean remove, List<Tombstone> tombstones, Set<RegisterKey> ownShards) {
+        Set<RegisterKey> pending = new HashSet<>();
+        tombstones.stream()
+                .map(one -> one.key().bucket())
+                .distinct()
+                .forEach(bucket -> tables.pendingWrites(bucket).forEach(write -> pending.add(write.key())));
+        List<Boolean> agreed = new ArrayList<>();
+        List<RegisterRow> removable = new ArrayList<>();
+        for (Tombstone tombstone : tombstones) {
+            boolean agrees = !pending.contains(tombstone.key());
+            if (agrees && ownShards.contains(shardOf(tombstone.key()))) {
+                RegisterRow row = tables.register(tombstone.key());
+                agrees = hasOrHad(tables, row, tombstone.accepted());
+                if (remove && agrees && !isUntouched(row)) {
+                    removable.add(row);
                 }
+            } else if (agrees) {
+                tables.removeRegister(tombstone.key());
             }
-            return Message.of(
-                    new WireWriter().bool(true).list(agreed, WireWriter::bool).toBuffer());
-        });
-        answer.whenComplete((message, failure) -> {
-            if (failure != null) {
-                responder.fail("TOMBSTONES failed in the store of " + rpc.self() + ": " + failure);
-            } else {
-                responder.respond(message);
-            }
-        });
+            agreed.add(agrees);
+        }
+        removeRows(tables, removable);
+        boolean concerned = tombstones.isEmpty()
+                || isConcerned(tables, Iterables.getLast(tombstones).key(), ownShards, pending);
+        return new WireWriter().bool(true).list(agreed, WireWriter::bool).bool(concerned);
     }
 
-    private static boolean agrees(Store.Transaction tables, Tombstone tombstone) {
-        RegisterRow row = tables.register(tombstone.key());
-        boolean untouched = row.promised().isZero() && row.accepted().isZero();
-        boolean gone = untouched
-                && (tombstone.accepted().isZero()
-                        || BallotFloor.of(tables, tombstone.key()).compareTo(tombstone.accepted()) > 0);
-        boolean same = !untouched && !row.live() && row.accepted().equals(tombstone.accepted()) && isUnfenced(row);
-        return (gone || same) && tables.pendingWrites(tombstone.key()).isEmpty();
+    private static boolean isConcerned(
+            Store.Snapshot tables, RegisterKey last, Set<RegisterKey> ownShards, Set<RegisterKey> pending) {
+        RegisterKey shard = shardOf(last);
+        return ownShards.contains(shard)
+                || pending.stream().anyMatch(key -> shardOf(key).equals(shard))
+                || tables.registersAfter(shard, 1).stream()
+                        .anyMatch(row -> shardOf(row.key()).equals(shard));
+    }
+
+    private static boolean hasOrHad(Store.Snapshot tables, RegisterRow row, Ballot tombstone) {
+        return isUntouched(row)
+                ? tombstone.isZero() || BallotFloor.of(tables, row.key()).compareTo(tombstone) > 0
+                : !row.live() && row.accepted().equals(tombstone) && isUnfenced(row);
+    }
+
+    private static boolean isUntouched(RegisterRow row) {
+        return row.promised().isZero() && row.accepted().isZero();
     }
 
     /** A row that remembers a fencing token is the only proof that lower tokens have expired. */
@@ -258,21 +272,10 @@ public final class TombstoneRemovalRpc {
         return WriteHistory.decode(row.memory()).fence() == 0;
     }
 
-    private static boolean dropFormerRow(Store.Transaction tables, Tombstone tombstone) {
-        if (!tables.pendingWrites(tombstone.key()).isEmpty()) {
-            return false;
+    private void removeRows(Store.Transaction tables, List<RegisterRow> rows) {
+        if (plantedBug != PlantedRegisterBug.SWEEP_WITHOUT_FLOOR) {
+            BallotFloor.raiseAbove(tables, rows);
         }
-        tables.removeRegister(tombstone.key());
-        return true;
-    }
-
-    private void removeRow(Store.Transaction tables, Tombstone tombstone) {
-        RegisterRow row = tables.register(tombstone.key());
-        if (!row.promised().isZero() || !row.accepted().isZero()) {
-            if (plantedBug != PlantedRegisterBug.SWEEP_WITHOUT_FLOOR) {
-                BallotFloor.raiseAbove(tables, row);
-            }
-            tables.removeRegister(tombstone.key());
-        }
+        rows.forEach(row -> tables.removeRegister(row.key()));
     }
 }

@@ -1,14 +1,21 @@
 package io.keplerfs.repair;
 
+import static io.keplerfs.register.TombstoneRemovalRpc.shardOf;
+
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.Views;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,7 +23,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes tombstones older than a day from all owners, in batches. Confined to the loop.
  *
- * <p>Each node scans its own tombstones. It pauses while ownership is moving.
+ * <p>Each node scans its own tombstones. The first owner of a shard removes them, and the other owners what it leaves. A scan
+ * ends when ownership moves.
  *
  * <p>Within the day a client may retry a write of unknown outcome under the same id. After it, the owners forget such writes together
  * with the tombstone.
@@ -27,8 +35,8 @@ public final class TombstoneSweep {
 
     /** Between two scans. The first one starts after a random part of it, so that the nodes take turns. */
     private static final Duration PERIOD = Duration.ofHours(1);
-    /** Between two batches, so that requests come first. */
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    /** The other owners leave a tombstone to the first one for this long, so that the work is done once. */
+    private static final Duration HEAD_START = PERIOD.multipliedBy(3);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(TombstoneSweep.class);
@@ -37,7 +45,6 @@ public final class TombstoneSweep {
     private final Store store;
     private final Views views;
     private final TombstoneRemovalRpc tombstones;
-    private long removed;
 
     public TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemovalRpc tombstones) {
         this.loop = loop;
@@ -48,41 +55,85 @@ public final class TombstoneSweep {
 
     /** Schedules the first scan. Call once, on the loop. */
     public void start() {
-        loop.schedule(Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis())), () -> scan(null));
+        scanAfter(Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis())));
     }
 
-    private void scan(@Nullable RegisterKey cursor) {
-        loop.when(
-                store.read(tables -> tables.tombstonesAfter(cursor, TombstoneRemovalRpc.MAX_BATCH)),
-                (rows, failure) -> {
-                    if (rows == null || rows.isEmpty()) {
-                        endScan();
-                        return;
+    private void scanAfter(Duration delay) {
+        loop.schedule(
+                delay,
+                () -> scan().thenAccept(removed -> {
+                    if (removed > 0) {
+                        log.info("removed {} tombstones older than {} hours", removed, AGE.toHours());
                     }
-                    RegisterKey last = rows.get(rows.size() - 1).key();
-                    long until = loop.time().millis() - AGE.toMillis();
-                    List<RegisterRow> ripe = rows.stream()
-                            .filter(row -> TombstoneRemovalRpc.isRemovable(row, until))
-                            .toList();
-                    Ownership ownership = views.ownership().orElse(null);
-                    if (ownership == null || ownership.next().isPresent() || ripe.isEmpty()) {
-                        loop.schedule(PAUSE, () -> scan(last));
-                        return;
-                    }
-                    loop.when(
-                            tombstones.remove(ripe, ownership.stage(), ownership.allMembers(), TIMEOUT),
-                            (count, lost) -> {
-                                removed += count == null ? 0 : count;
-                                loop.schedule(PAUSE, () -> scan(last));
-                            });
-                });
+                    scanAfter(PERIOD);
+                }));
     }
 
-    private void endScan() {
-        if (removed > 0) {
-            log.info("removed {} tombstones older than {} hours", removed, AGE.toHours());
-            removed = 0;
+    /** Scans once, and completes with the number of tombstones removed. Never fails. Call it on the loop. */
+    public CompletableFuture<Long> scan() {
+        Scan scan = new Scan();
+        scan.readAfter(null);
+        return scan.done;
+    }
+
+    private final class Scan {
+        private final CompletableFuture<Long> done = new CompletableFuture<>();
+        private final long untilMillis = loop.time().millis() - AGE.toMillis();
+        private final long stage = views.ownership().map(Ownership::stage).orElse(0L);
+        /** The shard at which the last batch ended, with the members that have anything of it. */
+        private Map<RegisterKey, List<NodeId>> concerned = Map.of();
+
+        private long removed;
+
+        void readAfter(@Nullable RegisterKey cursor) {
+            long began = loop.nanoTime();
+            loop.when(
+                    store.read(tables -> tables.tombstonesAfter(cursor, TombstoneRemovalRpc.MAX_BATCH)),
+                    (rows, failure) -> {
+                        Ownership now = views.ownership().orElse(null);
+                        if (rows == null
+                                || rows.isEmpty()
+                                || now == null
+                                || now.next().isPresent()
+                                || now.stage() != stage) {
+                            done.complete(removed);
+                            return;
+                        }
+                        RegisterKey last = rows.get(rows.size() - 1).key();
+                        // The pause grows with the time that the batch took, so a busy cluster keeps time for its
+                        // clients.
+                        remove(ripe(rows), now)
+                                .thenRun(() -> loop.schedule(
+                                        Duration.ofNanos((loop.nanoTime() - began) / 2), () -> readAfter(last)));
+                    });
         }
-        loop.schedule(PERIOD, () -> scan(null));
+
+        private List<RegisterRow> ripe(List<RegisterRow> rows) {
+            Map<RegisterKey, Long> until = new HashMap<>();
+            return rows.stream()
+                    .filter(row -> TombstoneRemovalRpc.isRemovable(row, untilMillis)
+                            && TombstoneRemovalRpc.isRemovable(
+                                    row, until.computeIfAbsent(shardOf(row.key()), this::untilMillis)))
+                    .toList();
+        }
+
+        private long untilMillis(RegisterKey shard) {
+            boolean isFirst =
+                    views.ownersOf(shard).sets().stream().anyMatch(owners -> owners.indexOf(store.nodeId()) == 0);
+            return isFirst ? untilMillis : untilMillis - HEAD_START.toMillis();
+        }
+
+        private CompletableFuture<Void> remove(List<RegisterRow> ripe, Ownership ownership) {
+            if (ripe.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            // The rows are in order. So if this batch ends in the same shard as the last one, it has no other.
+            RegisterKey shard = shardOf(ripe.get(ripe.size() - 1).key());
+            Collection<NodeId> members = concerned.containsKey(shard) ? concerned.get(shard) : ownership.allMembers();
+            return tombstones.remove(ripe, stage, members, TIMEOUT).thenAccept(batch -> {
+                removed += batch.removed();
+                concerned = Map.of(shard, batch.concerned());
+            });
+        }
     }
 }

@@ -515,7 +515,8 @@ class FastWriteStoriesTest {
             List<RegisterRow> rows = cluster.look(node, tables -> tombstones(tables, key));
             Ownership now = ownership(cluster);
             VirtualNode one = cluster.node(node);
-            removed += cluster.await(one.tombstones.remove(rows, now.stage(), now.allMembers(), Duration.ofSeconds(5)));
+            removed += cluster.await(one.tombstones.remove(rows, now.stage(), now.allMembers(), Duration.ofSeconds(5)))
+                    .removed();
         }
         return removed;
     }

@@ -1,27 +1,14 @@
 package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.keplerfs.KeplerException;
-import java.io.File;
-import java.lang.reflect.Method;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Plants a mistake in each step of joins and uploads in parts, and shows that a test finds it. It compiles the one class with the
@@ -143,63 +130,17 @@ class PlantedJoinBugsTest {
         }
     }
 
-    private static final String CLASS_PATH = System.getProperty("java.class.path");
-
     @ParameterizedTest
     @EnumSource
     void aPlantedBugIsFound(Bug bug, @TempDir Path directory) throws Exception {
-        Path original = Path.of("src/main/java/io/keplerfs", bug.file + ".java");
-        String source = Files.readString(original);
-        assertThat(source).containsOnlyOnce(bug.right);
-        Path changed =
-                Files.writeString(directory.resolve(original.getFileName()), source.replace(bug.right, bug.wrong));
-        assertThat(ToolProvider.findFirst("javac")
-                        .orElseThrow()
-                        .run(
-                                System.out,
-                                System.err,
-                                "-proc:none",
-                                "-cp",
-                                CLASS_PATH,
-                                "-d",
-                                directory.toString(),
-                                changed.toString()))
-                .isZero();
-
-        assertThat(failureOf(bug.test, directory))
-                .get()
-                .isInstanceOfAny(AssertionError.class, CompletionException.class, KeplerException.class);
+        PlantedSource.assertFound(bug.file, bug.right, bug.wrong, bug.test, directory);
     }
 
     @Test
     void withoutABugTheSameRunnerFindsNothing(@TempDir Path empty) throws Exception {
         for (String test :
                 Stream.of(Bug.values()).map(bug -> bug.test).distinct().toList()) {
-            assertThat(failureOf(test, empty)).as(test).isEmpty();
-        }
-    }
-
-    /** Runs one test with its own copy of the project's classes. Those in the directory come first. */
-    private static Optional<Throwable> failureOf(String test, Path classes) throws Exception {
-        List<URL> path = new ArrayList<>();
-        for (String entry : (classes + File.pathSeparator + CLASS_PATH).split(File.pathSeparator)) {
-            path.add(Path.of(entry).toUri().toURL());
-        }
-        try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new), new LibrariesOnly())) {
-            Class<?> type = loader.loadClass("io.keplerfs.files." + test.split("#")[0]);
-            Object instance = ReflectionSupport.newInstance(type);
-            Method method = type.getDeclaredMethod(test.split("#")[1]);
-            return Optional.ofNullable(catchThrowable(() -> ReflectionSupport.invokeMethod(method, instance)));
-        }
-    }
-
-    private static final class LibrariesOnly extends ClassLoader {
-        @Override
-        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (name.startsWith("io.keplerfs.")) {
-                throw new ClassNotFoundException(name);
-            }
-            return super.loadClass(name, resolve);
+            assertThat(PlantedSource.failureOf(test, empty)).as(test).isEmpty();
         }
     }
 }

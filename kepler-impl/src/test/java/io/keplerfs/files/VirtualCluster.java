@@ -7,10 +7,12 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Reference;
@@ -19,6 +21,9 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.view.View;
+import io.keplerfs.view.ViewMember;
+import io.keplerfs.wire.WireWriter;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -69,18 +74,55 @@ final class VirtualCluster {
         loop = new SimLoop(1);
         network = new SimNetwork(loop, Weather.FINE);
         world = new VirtualNode.World(loop, network, AGES, this::members, fault, disk);
-        for (int i = 0; i < size; i++) {
+        if (fault.equals(VirtualNode.NO_PERIODIC_JOBS)) {
+            startSettled(size);
+        }
+        while (nodes.size() < size) {
             join();
         }
         await(node(1).cluster.createBucketAsync(BUCKET));
     }
 
+    private static MemberInfo member(int number) {
+        return new MemberInfo(
+                new NodeId(new UUID(0, number)),
+                "n" + number,
+                "",
+                1,
+                new NodeAddress("host" + number, 0, 1, 1),
+                1,
+                MemberState.ALIVE);
+    }
+
+    /** Starts all nodes with the same view on their disks, because a thousand joins would take long. */
+    private void startSettled(int size) {
+        List<MemberInfo> members =
+                IntStream.rangeClosed(1, size).mapToObj(VirtualCluster::member).toList();
+        View view = new View(
+                new UUID(7, 7), 3, 5, members.stream().map(ViewMember::of).toList());
+        WireWriter ownership = new WireWriter();
+        view.write(ownership);
+        byte[] settled = ownership.bool(false).uint(0).toBytes();
+        UnaryOperator<Store> prepared = store -> {
+            store.write(tables -> {
+                tables.putSetting(
+                        "cluster", new WireWriter().uuid(view.clusterId()).toBytes());
+                tables.putSetting("ownership", settled);
+                HybridClock.begin(tables, new SimProcess(loop, 0).founding());
+                return true;
+            });
+            return world.disk().apply(store);
+        };
+        VirtualNode.World founded = new VirtualNode.World(loop, network, AGES, this::members, world.fault(), prepared);
+        members.forEach(member -> nodes.add(new VirtualNode(founded, member, false, 0)));
+        pass(Duration.ofSeconds(1));
+    }
+
     /** Adds a node, and waits until it owns its share. */
     VirtualNode join() {
         int number = nodes.size() + 1;
-        NodeId id = new NodeId(new UUID(0, number));
-        MemberInfo info = new MemberInfo(
-                id, "n" + number, "", 1, new NodeAddress("host" + number, 0, 1, 1), 1, MemberState.ALIVE);
+        MemberInfo info = member(number);
+        NodeId id = info.id();
         VirtualNode joined = new VirtualNode(world, info, nodes.isEmpty(), 0);
         nodes.add(joined);
         until(() -> joined.cluster != null);

@@ -63,6 +63,9 @@ final class VirtualNode {
     static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
     static final String COMMITS_WHENEVER = "COMMITS_WHENEVER";
 
+    /** No fault: the node runs its queue, and none of the jobs that compare and check by the clock. */
+    static final String NO_PERIODIC_JOBS = "NO_PERIODIC_JOBS";
+
     /** The parts that all nodes of a run share. */
     record World(
             SimLoop loop,
@@ -133,7 +136,7 @@ final class VirtualNode {
         Bandwidth bandwidth = new Bandwidth(process, 1 << 30);
         ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
         RepairContext repair = new RepairContext(process, rpc, store, views, delivery);
-        String planted = commitsWhenever() ? "NONE" : world.fault();
+        String planted = commitsWhenever() || world.fault().equals(NO_PERIODIC_JOBS) ? "NONE" : world.fault();
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
         founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
@@ -181,6 +184,11 @@ final class VirtualNode {
             new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
             audit = new ManifestAudit(
                     repair, cluster.versionChunks(), cluster.uploadNeedCheck(), world.ages(), queue::waiting);
+            if (world.fault().equals(NO_PERIODIC_JOBS)) {
+                queue.start();
+                cluster.start();
+                return;
+            }
             founding.start();
             views.start();
             viewAdmin = new ViewAdmin(process, rpc, views, proposer, world.members(), POLICY);

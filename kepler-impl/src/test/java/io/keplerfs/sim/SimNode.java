@@ -61,7 +61,7 @@ final class SimNode implements SimHost {
                             .toList();
                     tombstones
                             .remove(ripe, ownerSets.stage(), members, world.roundTimeout())
-                            .thenAccept(removed -> removedTombstones += removed);
+                            .thenAccept(batch -> removedTombstones += batch.removed());
                 }
             });
         }
@@ -70,7 +70,9 @@ final class SimNode implements SimHost {
     /** Removes these tombstones if all nodes agree, at any age. Returns how many were removed. */
     int remove(List<RegisterRow> tombs, List<NodeId> members) {
         long stage = ownership.ownersOf(world.script().key()).stage();
-        CompletableFuture<Integer> removed = tombstones.remove(tombs, stage, members, world.roundTimeout());
+        CompletableFuture<Integer> removed = tombstones
+                .remove(tombs, stage, members, world.roundTimeout())
+                .thenApply(TombstoneRemovalRpc.Removal::removed);
         world.loop().runUntil(removed::isDone, Duration.ofMinutes(1));
         return removed.join();
     }

@@ -1,0 +1,94 @@
+package io.keplerfs.files;
+
+import static io.keplerfs.rpc.MessageKind.ACCEPT;
+import static io.keplerfs.rpc.MessageKind.CHUNK_PUT;
+import static io.keplerfs.rpc.MessageKind.CONFIRM;
+import static io.keplerfs.rpc.MessageKind.PIN;
+import static io.keplerfs.rpc.MessageKind.PREPARE;
+import static io.keplerfs.rpc.MessageKind.QUERY;
+import static io.keplerfs.rpc.MessageKind.UNPIN;
+import static io.keplerfs.rpc.MessageKind.UPLOAD_STATE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Maps;
+import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.sim.SimNetwork;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that a call and its background work cost no more in a larger cluster. */
+class OperationCostTest {
+    @ParameterizedTest
+    @ValueSource(ints = {3, 12, 40})
+    void anInlineFileCostsItsRegisterRoundsAndNoTask(int nodes) {
+        OperationCosts.Life life = new OperationCosts(nodes).ofFile(0);
+
+        assertRequests(life.put(), 0, Map.of(ACCEPT, 3));
+        assertRequests(life.overwrite(), 0, Map.of(ACCEPT, 3));
+        assertRequests(life.get(), 1, Map.of());
+        assertRequests(life.delete(), 0, Map.of(PREPARE, 3, ACCEPT, 3));
+        assertThat(life.overwrite().changes()).isEqualTo(Map.of("putRegister", 3));
+        assertThat(life.delete().changes()).containsOnlyKeys("putRegister");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 12, 40})
+    void onlyTheOwnersHearOfAFileOfOneChunk(int nodes) {
+        OperationCosts.Life life = new OperationCosts(nodes).ofFile(1);
+
+        assertRequests(life.put(), 0, Map.of(PIN, 3, CHUNK_PUT, 3, ACCEPT, 3, CONFIRM, 3));
+        assertRequests(
+                life.overwrite(), 2, Map.of(PIN, 3, CHUNK_PUT, 3, ACCEPT, 3, CONFIRM, 3, UPLOAD_STATE, 9, UNPIN, 3));
+        assertRequests(life.delete(), 2, Map.of(PREPARE, 3, ACCEPT, 3, UPLOAD_STATE, 9, UNPIN, 3));
+        assertThat(life.get().total()).isBetween(3, 6);
+    }
+
+    /** A read asks once more if the owner that should send the value answers last. */
+    private static void assertRequests(OperationCosts.Cost cost, int reads, Map<MessageKind, Integer> others) {
+        assertThat(cost.requests().getOrDefault(QUERY, 0)).isBetween(3 * reads, 4 * reads);
+        assertThat(Maps.filterKeys(cost.requests(), kind -> kind != QUERY)).isEqualTo(others);
+    }
+
+    @Test
+    void aPutWritesNoHintForAnOwnerThatIsALittleSlower() {
+        OperationCosts costs = new OperationCosts(3);
+        VirtualCluster cluster = costs.cluster;
+
+        OperationCosts.Cost cost = costs.of(() -> {
+            cluster.network.courier(
+                    (from, to, kind) -> to.equals(cluster.node(3).id()) ? 50 : 0);
+            cluster.put(1, "a", costs.content(1));
+        });
+
+        assertThat(cost.changes()).doesNotContainKey("enqueue");
+    }
+
+    @Test
+    void anOwnerThatStaysSilentGetsItsChunkFromTheQueue() {
+        OperationCosts costs = new OperationCosts(3);
+        VirtualCluster cluster = costs.cluster;
+        cluster.network.courier((from, to, kind) -> to.equals(cluster.node(3).id()) ? SimNetwork.Courier.LOST : 0);
+        cluster.put(1, "a", costs.content(1));
+
+        cluster.network.courier((from, to, kind) -> 0);
+        cluster.pass(Duration.ofSeconds(2));
+
+        assertThat(cluster.liveBytes()).isEqualTo(3 * VirtualNode.CHUNK);
+    }
+
+    @Test
+    void theReleasesOfManyFilesShareTheirMessages() {
+        OperationCosts costs = new OperationCosts(3);
+        IntStream.range(0, 100).forEach(file -> costs.cluster.put(1, "file-" + file, costs.content(1)));
+
+        OperationCosts.Cost cost =
+                costs.of(() -> IntStream.range(0, 100).forEach(file -> costs.cluster.delete(1, "file-" + file)));
+
+        assertThat(cost.changes()).containsEntry("release", 300);
+        assertThat(cost.requests().get(UNPIN)).isLessThan(30);
+    }
+}
