@@ -306,6 +306,10 @@ public final class NodeParts {
         return monitor;
     }
 
+    Environment environment() {
+        return environment;
+    }
+
     TombstoneSweep tombstoneSweep() {
         return tombstoneSweep;
     }

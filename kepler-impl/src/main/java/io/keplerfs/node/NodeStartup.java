@@ -94,6 +94,7 @@ final class NodeStartup {
     private final RetentionTimes retention;
     private final NodeThreads threads;
     private final CloseStack closeStack = new CloseStack();
+    private final LateBound<NodeParts> built = new LateBound<>();
     private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
     private final SecureRandom random = new SecureRandom();
     private final ClusterTime time = new ClusterTime(System::nanoTime, System.currentTimeMillis());
@@ -122,6 +123,11 @@ final class NodeStartup {
         }
     }
 
+    /** The parts of the started node, for measurements. */
+    NodeParts parts() {
+        return built.get();
+    }
+
     private KeplerNode build() throws IOException {
         String host = AdvertisedHost.of(options.advertiseHost());
         // Parts close in the opposite order. See ApplicationCalls for the reasons of this order.
@@ -148,7 +154,7 @@ final class NodeStartup {
         ClusterSecrets secrets = ClusterSecrets.open(
                 store, options.clusterSecrets(), options.httpAccess().auth().equals(Optional.of(HttpAccess.Auth.OPEN)));
         warnIfInsecure(secrets);
-        LateBound<NodeParts> built = new LateBound<>();
+
         NodeAccess access = new NodeAccess(options, secrets.ring(), loop, built);
         NodeParts parts = new NodeParts(
                 new NodeParts.Environment(

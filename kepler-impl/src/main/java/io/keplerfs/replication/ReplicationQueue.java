@@ -53,6 +53,9 @@ public final class ReplicationQueue {
     private static final long MOST_TASKS = 1_000_000;
 
     private static final Duration PERIOD = Duration.ofMillis(500);
+    /** An empty queue looks at all members only once in so many periods. */
+    private static final int IDLE_LOOKS = 120;
+
     private static final Duration CATCH_UP_AGAIN = Duration.ofSeconds(5);
     private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
     private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(5);
@@ -113,6 +116,7 @@ public final class ReplicationQueue {
     /** The value of {@link #nowMillis} at the start. */
     private final long startMillis;
 
+    private long idleLooks;
     private boolean reading;
     private volatile boolean copiesPaused;
     private boolean removingAbsent;
@@ -140,8 +144,8 @@ public final class ReplicationQueue {
         static Counts at(Store.Snapshot tables, Set<NodeId> reachable) {
             long queued = tables.queued();
             Set<NodeId> targets = new TreeSet<>(tables.queuedTargets());
-            targets.retainAll(reachable);
-            return new Counts(queued, queued < LONG_QUEUE ? 0 : tables.copiesQueued(targets, LONG_QUEUE), targets);
+
+            return new Counts(queued, queued < LONG_QUEUE ? 0 : tables.copiesQueued(reachable, LONG_QUEUE), targets);
         }
     }
 
@@ -195,10 +199,12 @@ public final class ReplicationQueue {
 
     private void look() {
         deliverDue();
-        Set<NodeId> served = served();
-        noteReachable(served);
-        if (waiting > 0 && served.size() > 1) {
-            removeAbsent(served);
+        if (waiting > 0 || idleLooks++ % IDLE_LOOKS == 0) {
+            Set<NodeId> served = served();
+            noteReachable(served);
+            if (waiting > 0 && served.size() > 1) {
+                removeAbsent(served);
+            }
         }
         loop.schedule(PERIOD, this::look);
     }
@@ -328,14 +334,19 @@ public final class ReplicationQueue {
             return;
         }
         reading = true;
-        Set<NodeId> reachable = reachable();
+        Set<NodeId> reachable = waiting < LONG_QUEUE ? Set.of() : reachable();
         loop.when(store.read(tables -> Counts.at(tables, reachable)), (counts, failure) -> {
             reading = false;
             if (counts != null) {
                 waiting = counts.queued();
                 isLong = counts.copies() >= LONG_QUEUE;
                 updateBacklog();
-                counts.targets().forEach(this::serve);
+                if (waiting > 0) {
+                    counts.targets().stream()
+                            .filter(served()::contains)
+                            .filter(rpc::reachable)
+                            .forEach(this::serve);
+                }
             }
         });
     }

@@ -197,7 +197,7 @@ final class SimTransaction implements Store.Transaction {
 
     @Override
     public List<PendingWriteRow> pendingWrites(@Nullable String bucket) {
-        throw none();
+        return List.of();
     }
 
     @Override
