@@ -1,6 +1,5 @@
 package io.keplerfs.register;
 
-import com.google.common.collect.Iterables;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
@@ -244,7 +243,7 @@ public final class TombstoneRemovalRpc {
         }
         removeRows(tables, removable);
         boolean concerned = tombstones.isEmpty()
-                || isConcerned(tables, Iterables.getLast(tombstones).key(), ownShards, pending);
+                || isConcerned(tables, tombstones.get(tombstones.size() - 1).key(), ownShards, pending);
         return new WireWriter().bool(true).list(agreed, WireWriter::bool).bool(concerned);
     }
 

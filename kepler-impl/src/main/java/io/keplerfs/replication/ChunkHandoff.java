@@ -191,8 +191,7 @@ public final class ChunkHandoff {
         return client.pin(task.target(), chunk, pin, false)
                 .thenCompose(have -> have ? CompletableFuture.<Void>completedFuture(null) : send(task, chunk, pin))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UploadReleasedException
-                        // Only the owners were told, and this node may be none.
-                        ? references.release(pin.upload(), store.nodeId())
+                        ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(failure));
     }
 

@@ -47,10 +47,23 @@ class OperationCostTest {
         assertThat(life.get().total()).isBetween(3, 6);
     }
 
-    /** A read asks once more if the owner that should send the value answers last. */
+    /** A read asks two or three owners, and once more if the owner that should send the value answers last. */
     private static void assertRequests(OperationCosts.Cost cost, int reads, Map<MessageKind, Integer> others) {
-        assertThat(cost.requests().getOrDefault(QUERY, 0)).isBetween(3 * reads, 4 * reads);
+        assertThat(cost.requests().getOrDefault(QUERY, 0)).isBetween(2 * reads, 4 * reads);
         assertThat(Maps.filterKeys(cost.requests(), kind -> kind != QUERY)).isEqualTo(others);
+    }
+
+    @Test
+    void aPutWaitsForTheDisksOnceForItsChunkAndOnceForItsManifest() {
+        OperationCosts costs = new OperationCosts(3);
+        costs.cluster.pass(Duration.ofMinutes(1));
+        costs.writeTime = Duration.ofMillis(100);
+        long began = costs.cluster.loop.nowNanos();
+
+        costs.cluster.put(1, "a", costs.content(1));
+
+        assertThat((costs.cluster.loop.nowNanos() - began) / costs.writeTime.toNanos())
+                .isEqualTo(2);
     }
 
     @Test

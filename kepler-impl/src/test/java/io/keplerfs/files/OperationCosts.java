@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Counts what one call costs a simulated cluster, with the background work that it causes. */
@@ -20,6 +21,9 @@ final class OperationCosts {
     private static final Set<String> CHANGES = Set.of("putRegister", "enqueue", "pin", "confirm", "release");
 
     final VirtualCluster cluster;
+    /** Virtual time that each transaction and each write of a chunk takes. */
+    Duration writeTime = Duration.ZERO;
+
     private final Map<String, Integer> changes = new TreeMap<>();
     private int files;
 
@@ -37,7 +41,7 @@ final class OperationCosts {
     record Life(Cost put, Cost overwrite, Cost get, Cost delete) {}
 
     OperationCosts(int nodes) {
-        cluster = new VirtualCluster(nodes, VirtualNode.NO_PERIODIC_JOBS, this::counted);
+        cluster = new VirtualCluster(nodes, VirtualNode.NO_PERIODIC_JOBS, store -> slowed(counted(store)));
         cluster.network.weather(new SimNetwork.Weather(0, 0, 0));
     }
 
@@ -88,6 +92,16 @@ final class OperationCosts {
                 changes.merge(method.getName(), 1, Integer::sum);
             }
             return method.invoke(tables, given);
+        });
+    }
+
+    private Store slowed(Store store) {
+        return Reflection.newProxy(Store.class, (self, method, given) -> {
+            Object result = method.invoke(store, given);
+            return writeTime.isZero() || !method.getName().startsWith("write")
+                    ? result
+                    : ((CompletableFuture<?>) result)
+                            .thenApplyAsync(done -> done, task -> cluster.loop.after(writeTime, task));
         });
     }
 }

@@ -171,7 +171,7 @@ class MassDeletionFigures {
                 "deletion.%s: %.1f s, %.0f files/s, %.0f other puts/s%n",
                 name,
                 seconds,
-                FILES / seconds,
+                name.equals("only_puts") ? 0 : FILES / seconds,
                 (puts.get() - before) / seconds);
         load.forEach(CompletableFuture::join);
     }
