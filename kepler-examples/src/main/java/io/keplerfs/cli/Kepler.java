@@ -63,8 +63,6 @@ import picocli.CommandLine.Spec;
             "'kepler COMMAND --help' shows the options and examples of a command."
         })
 public final class Kepler implements Runnable {
-    /** System property with the log level of the library. Read by logback.xml. */
-    private static final String LOG_LEVEL = "kepler.log.level";
 
     /** Wide enough for the examples. */
     private static final int HELP_WIDTH = 110;
@@ -76,10 +74,15 @@ public final class Kepler implements Runnable {
 
     public static void main(String[] arguments) {
         chooseLogLevel(arguments);
-        if (arguments.length > 0 && arguments[0].equals("node")) {
-            OutOfMemoryExit.install();
-        }
-        System.exit(commands(CommandEnvironment.system()).execute(arguments));
+        CommandEnvironment environment = CommandEnvironment.system();
+        boolean isNode = arguments.length > 0 && arguments[0].equals("node");
+        System.exit((isNode ? nodeCommand(environment) : commands(environment)).execute(arguments));
+    }
+
+    /** Reading the annotations of the other commands would delay the start of a node by 0.2 s. */
+    private static CommandLine nodeCommand(CommandEnvironment environment) {
+        OutOfMemoryExit.install();
+        return commands(environment, Stream.of(NodeCommand.spec(environment)));
     }
 
     @Override
@@ -89,8 +92,9 @@ public final class Kepler implements Runnable {
 
     /** Builds the command line with all commands. */
     static CommandLine commands(CommandEnvironment environment) {
-        CommandLine kepler = new CommandLine(new Kepler());
-        Stream.of(
+        return commands(
+                environment,
+                Stream.of(
                         new DemoCommand(environment),
                         NodeCommand.spec(environment),
                         new PutCommand(environment),
@@ -119,8 +123,12 @@ public final class Kepler implements Runnable {
                         new BackupCommand(environment),
                         new RebuildCommand(environment),
                         new BenchCommand(environment),
-                        new CompletionCommand(environment))
-                .forEach(kepler::addSubcommand);
+                        new CompletionCommand(environment)));
+    }
+
+    private static CommandLine commands(CommandEnvironment environment, Stream<?> subcommands) {
+        CommandLine kepler = new CommandLine(new Kepler());
+        subcommands.forEach(kepler::addSubcommand);
         addStandardHelp(kepler);
         // It has its own option --help.
         kepler.addSubcommand(new HelpCommand());
@@ -157,15 +165,15 @@ public final class Kepler implements Runnable {
     private static void chooseLogLevel(String[] arguments) {
         List<String> words = Arrays.asList(arguments);
         if (!words.isEmpty() && !words.get(0).equals("node")) {
-            System.setProperty("kepler.audit.level", "OFF"); // the nodes of demo and benchmark
+            System.setProperty(LogSetup.AUDIT_LEVEL, "OFF"); // the nodes of demo and benchmark
         }
-        if (words.contains("--verbose") || words.contains("-v") || System.getProperty(LOG_LEVEL) != null) {
+        if (words.contains("--verbose") || words.contains("-v") || System.getProperty(LogSetup.LEVEL) != null) {
             return;
         }
         boolean quiet = words.contains("--quiet") || words.contains("-q");
         if (!words.isEmpty() && (quiet || !words.get(0).equals("node"))) {
             System.setProperty(
-                    LOG_LEVEL, words.get(0).equals("demo") || words.get(0).equals("bench") ? "ERROR" : "WARN");
+                    LogSetup.LEVEL, words.get(0).equals("demo") || words.get(0).equals("bench") ? "ERROR" : "WARN");
         }
     }
 

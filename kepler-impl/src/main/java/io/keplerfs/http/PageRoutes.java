@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Serves the browser page and its assets. Other clients get a list of the routes. Thread-safe, and never blocks. */
+/** Serves the browser page and its assets. Other clients get a list of the routes. Thread-safe, and blocks only once, to load the assets. */
 final class PageRoutes {
     /** Enough to find a living member, and few enough for a header. */
     private static final int MAX_FALLBACKS = 8;
@@ -21,8 +21,6 @@ final class PageRoutes {
             + "font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
             + "connect-src 'self' %2$s; img-src 'self' blob: %2$s; media-src 'self' blob: %2$s; frame-src 'self' %2$s";
 
-    private final PageAssets assets = PageAssets.INSTANCE;
-    private final String importMapHash = assets.importMapHash();
     private final GatewayContext gateway;
 
     PageRoutes(GatewayContext gateway) {
@@ -43,12 +41,14 @@ final class PageRoutes {
                 .filter(POLICY_ORIGIN.asMatchPredicate())
                 .limit(MAX_FALLBACKS)
                 .collect(Collectors.joining(" "));
-        Reply reply = Reply.text(HttpResponseStatus.OK, "text/html; charset=utf-8", assets.document(fallbacks));
+        Reply reply =
+                Reply.text(HttpResponseStatus.OK, "text/html; charset=utf-8", PageAssets.INSTANCE.document(fallbacks));
         reply.headers()
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
                 .set(
                         HttpHeaderNames.CONTENT_SECURITY_POLICY,
-                        POLICY.formatted(importMapHash, fallbacks).strip());
+                        POLICY.formatted(PageAssets.INSTANCE.importMapHash(), fallbacks)
+                                .strip());
         return reply;
     }
 
@@ -68,7 +68,8 @@ final class PageRoutes {
     }
 
     Reply asset(Exchange exchange) throws RefusedRequestException {
-        PageAssets.Asset asset = assets.find(exchange.target.key())
+        PageAssets.Asset asset = PageAssets.INSTANCE
+                .find(exchange.target.key())
                 .orElseThrow(() -> new RefusedRequestException(new Problem(
                         HttpResponseStatus.NOT_FOUND,
                         "no-such-route",

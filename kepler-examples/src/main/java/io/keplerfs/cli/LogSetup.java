@@ -1,0 +1,62 @@
+package io.keplerfs.cli;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Sends the log to standard error: the life of a node at INFO, other libraries only when something is wrong. Logback finds
+ * this class as a service. It is code because parsing XML would delay every start. A configuration file of Logback overrides it.
+ */
+public final class LogSetup extends ContextAwareBase implements Configurator {
+    /** System property with the log level of the library. */
+    static final String LEVEL = "kepler.log.level";
+    /** System property with the level of the audit log. */
+    static final String AUDIT_LEVEL = "kepler.audit.level";
+
+    /** Names of files can hold control characters, which could change a terminal or forge a line. */
+    private static final String LINE = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20} - "
+            + "%replace(%msg){'[\\x00-\\x1f\\x7f-\\x9f\\u202a-\\u202e\\u2066-\\u2069]', '?'}%n"
+            + "%replace(%ex){'[\\x00-\\x08\\x0b-\\x1f\\x7f-\\x9f]|\\x0a(?=[0-9\\x7b])', '?'}%nopex";
+
+    @Override
+    public ExecutionStatus configure(LoggerContext loggers) {
+        if (System.getProperty("logback.configurationFile") != null
+                || ClassLoader.getSystemResource("logback.xml") != null
+                || ClassLoader.getSystemResource("logback-test.xml") != null) {
+            return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+        }
+        Logger root = loggers.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.WARN);
+        root.addAppender(standardError(loggers, LINE, Charset.defaultCharset()));
+        loggers.getLogger("io.keplerfs").setLevel(Level.toLevel(System.getProperty(LEVEL), Level.INFO));
+        // One JSON object in each line. No other line begins with a brace.
+        Logger audit = loggers.getLogger("audit");
+        audit.setLevel(Level.toLevel(System.getProperty(AUDIT_LEVEL), Level.INFO));
+        audit.setAdditive(false);
+        audit.addAppender(standardError(loggers, "%msg%n", StandardCharsets.UTF_8));
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    private static ConsoleAppender<ILoggingEvent> standardError(
+            LoggerContext loggers, String pattern, Charset charset) {
+        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        encoder.setContext(loggers);
+        encoder.setPattern(pattern);
+        encoder.setCharset(charset);
+        encoder.start();
+        ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
+        appender.setContext(loggers);
+        appender.setTarget("System.err");
+        appender.setEncoder(encoder);
+        appender.start();
+        return appender;
+    }
+}
