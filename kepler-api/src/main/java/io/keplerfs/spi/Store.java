@@ -49,7 +49,10 @@ public interface Store extends AutoCloseable {
      */
     <T> CompletableFuture<T> write(Function<Transaction, T> transaction);
 
-    /** Runs a function on a consistent snapshot. It contains every write that has completed its future. */
+    /**
+     * Runs a function on a consistent snapshot. It contains every write that has completed its future. All that it contains is
+     * durable when the future completes. The store may give a run up and begin again, so the function must have no side effects.
+     */
     <T> CompletableFuture<T> read(Function<Snapshot, T> query);
 
     /**

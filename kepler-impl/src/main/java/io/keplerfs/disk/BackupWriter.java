@@ -12,19 +12,26 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes consistent copies of {@code meta.db} while the store keeps writing. It makes one at a time, because the log of meta.db grows
  * until a copy is done, and on a thread of its own, because a copy may take minutes. Thread-safe.
  */
 final class BackupWriter {
+    private static final Logger log = LoggerFactory.getLogger(BackupWriter.class);
+    private static final int PAGE_ROWS = 1_000;
     private static final String UNFINISHED = ".unfinished";
     /** SQLite loses an interrupt that comes between two statements, so {@link #close} repeats it. */
     private static final Duration BETWEEN_INTERRUPTS = Duration.ofMillis(50);
 
     private final DataDirectory directory;
+    private final MetadataDatabase metadata;
     private final Disk disk;
     private final DiskOptions options;
 
@@ -37,7 +44,8 @@ final class BackupWriter {
     @GuardedBy("this")
     private boolean closed;
 
-    BackupWriter(DataDirectory directory, Disk disk, DiskOptions options) {
+    BackupWriter(DataDirectory directory, MetadataDatabase metadata, Disk disk, DiskOptions options) {
+        this.metadata = metadata;
         this.directory = directory;
         this.disk = disk;
         this.options = options;
@@ -86,8 +94,7 @@ final class BackupWriter {
         try {
             // Private before it has content, because it will hold the cluster secrets.
             PrivateFiles.create(unfinished);
-            copyTo(unfinished);
-            mark(unfinished);
+            copyWithValues(unfinished);
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
@@ -118,7 +125,10 @@ final class BackupWriter {
                     + ", and the log of meta.db grows there during a backup: make room first");
         }
         long free = parent(file).toFile().getUsableSpace();
-        long needed = Files.size(directory.database());
+        Map<Long, Long> values =
+                metadata.read(snapshot -> snapshot.tables().values().liveBytes());
+        long needed = Files.size(directory.database())
+                + values.values().stream().mapToLong(bytes -> bytes).sum();
         if (free < needed + Store.Usage.reserveBytes(disk.totalBytes(parent(file)))) {
             throw new IOException(
                     "only " + free + " bytes are free at " + parent(file) + ", up to " + needed + " are needed");
@@ -131,6 +141,17 @@ final class BackupWriter {
             throw new IOException(file + " is not the name of a file");
         }
         return parent;
+    }
+
+    private void copyWithValues(Path unfinished) throws IOException {
+        metadata.segmentsInUse().readLock().lock();
+        try {
+            metadata.checkpoint();
+            copyTo(unfinished);
+            complete(unfinished);
+        } finally {
+            metadata.segmentsInUse().readLock().unlock();
+        }
     }
 
     /** One read transaction on a connection of its own. */
@@ -147,13 +168,44 @@ final class BackupWriter {
         }
     }
 
-    /** Makes every node refuse to start with the copy. */
-    private static void mark(Path unfinished) throws IOException {
-        try (SqlConnection sql = MetadataDatabase.connectToMark(unfinished)) {
+    /** Makes every node refuse to start with the copy, and gives its rows the values that only the log has. */
+    private void complete(Path unfinished) throws IOException {
+        try (SqlConnection sql = MetadataDatabase.connectToChange(unfinished)) {
+            sql.pragma("journal_mode = OFF");
+            sql.run("BEGIN");
             new SettingTable(sql).put(MetadataDatabase.BACKUP, new byte[] {1});
+            long last = 0;
+            do {
+                refuseIfClosed();
+                last = addValues(sql, last);
+            } while (last > 0);
+            sql.run("COMMIT");
         } catch (SQLException | MetadataException failed) {
-            throw new IOException("the backup " + unfinished + " cannot be marked: " + failed.getMessage(), failed);
+            throw new IOException("the backup " + unfinished + " cannot be completed: " + failed.getMessage(), failed);
         }
+    }
+
+    /** @return id of the last row of this page, 0 at the end */
+    private long addValues(SqlConnection sql, long after) {
+        LoggedValues values = new LoggedValues(sql, metadata.segments());
+        List<Map.Entry<Long, LogSpan>> page = sql.list(
+                "SELECT id, log_position, log_bytes FROM files"
+                        + " WHERE id > ? AND log_position <> 0 AND length(value) = 0 ORDER BY id LIMIT ?",
+                row -> Map.entry(row.int64(1), row.span(2)),
+                after,
+                PAGE_ROWS);
+        for (Map.Entry<Long, LogSpan> row : page) {
+            try {
+                sql.update(
+                        "UPDATE files SET value = ? WHERE id = ?",
+                        values.read(row.getValue()).value(),
+                        row.getKey());
+            } catch (SQLException damaged) {
+                log.warn("a register is damaged here, and so in the backup: {}", damaged.getMessage());
+                metadata.noteDamagedRow();
+            }
+        }
+        return page.isEmpty() ? 0 : page.get(page.size() - 1).getKey();
     }
 
     private MetadataBackup describe(Path unfinished, Path file) throws IOException {
@@ -175,10 +227,14 @@ final class BackupWriter {
 
     /** Lets {@link #close} interrupt what runs on this connection. */
     private synchronized void allowInterrupts(SqlConnection sql) throws IOException {
+        refuseIfClosed();
+        connection = sql;
+    }
+
+    private synchronized void refuseIfClosed() throws IOException {
         if (closed) {
             throw new IOException("the store of " + directory.root() + " is closing");
         }
-        connection = sql;
     }
 
     private synchronized void endInterrupts() {

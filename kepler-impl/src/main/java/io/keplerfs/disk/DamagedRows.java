@@ -1,16 +1,11 @@
 package io.keplerfs.disk;
 
 import io.keplerfs.spi.DigestCell;
-import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -20,8 +15,7 @@ import org.slf4j.LoggerFactory;
  * Removes the rows of chunks and references whose values cannot be read, because each of them fails every query that meets it.
  * A chunk gets a new row from its file. The digests are counted again, so that the other owners notice what this node lacks.
  *
- * <p>Registers get their values back from the journal, if those fit the checksums of the rows. {@code register.DamagedRegisters}
- * replaces the others, because that takes the other owners.
+ * <p>{@link ValueRepair} restores registers and fast writes.
  */
 final class DamagedRows {
     private static final Logger log = LoggerFactory.getLogger(DamagedRows.class);
@@ -74,28 +68,6 @@ final class DamagedRows {
     /** The parts of the chunks that lost a row, by the first byte of their ids. */
     Set<Integer> slices() {
         return removed.stream().map(id -> Byte.toUnsignedInt(id.bytes()[0])).collect(Collectors.toSet());
-    }
-
-    /** Restores registers from the journal. Returns the replacements of the others. */
-    static List<RegisterRow> restoreRegisters(MetadataDatabase metadata, Path manifests, List<RegisterRow> replacements)
-            throws IOException {
-        Set<RegisterKey> damaged = replacements.stream().map(RegisterRow::key).collect(Collectors.toSet());
-        Map<RegisterKey, JournalEntry.Accepted> newest = new HashMap<>();
-        for (JournalFile file : JournalFile.current(JournalFile.list(manifests))) {
-            file.read((entry, at) -> {
-                if (entry instanceof JournalEntry.Accepted accepted && damaged.contains(accepted.key())) {
-                    newest.put(accepted.key(), accepted);
-                }
-            });
-        }
-        List<RegisterRow> left = new ArrayList<>(replacements);
-        for (JournalEntry.Accepted entry : newest.values()) {
-            if (metadata.writeNow(transaction -> transaction.restoreDamaged(entry))) {
-                log.warn("restored the damaged row of register {} from the journal; check the disk", entry.key());
-                left.removeIf(row -> row.key().equals(entry.key()));
-            }
-        }
-        return left;
     }
 
     void recount(long nowMillis) throws IOException {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * lock                 see {@link DirectoryLock}
  * admin.key            see {@link io.keplerfs.access.AdminKey}; only while a node without a cluster secret runs
  * meta.db (-wal -shm)  see {@link Schema}
- * manifests/           see {@link ManifestJournal}
+ * commitlog/           see {@link CommitLog}
  * chunks/ab/sha        the bytes of one chunk, nothing else; sha is 64 hexadecimal digits and begins with ab
  * chunks/one-level/    see {@link ChunkFolders}
  * tmp/                 half-written chunks, emptied at start; the unpacked SQLite library
@@ -170,13 +170,20 @@ final class DataDirectory implements Closeable {
         return directory;
     }
 
+    /** The refusal of a directory that may have forgotten what its node has acknowledged. */
+    static IOException lostPromises(Path root, String why) {
+        return new IOException(
+                why + ". The node would break its promises. Restore the newest files, or make the directory"
+                        + " a new member that keeps its chunks: kepler rebuild --from-peers " + root);
+    }
+
     private void createParts(Disk disk) throws IOException {
-        for (Path part : List.of(chunks(), temporary(), trash(), quarantine(), manifests())) {
+        for (Path part : List.of(chunks(), temporary(), trash(), quarantine())) {
             if (Files.exists(part) && !Files.isDirectory(part)) {
                 throw new IOException(part + " is a file where a directory is needed: move it away");
             }
-            // In a used directory these two are created last, after the check that nothing is missing.
-            if (isNew || !(part.equals(chunks()) || part.equals(manifests()))) {
+            // In a used directory chunks/ is created last, after the check that nothing is missing.
+            if (isNew || !part.equals(chunks())) {
                 disk.createDirectory(part);
             }
         }
@@ -330,10 +337,6 @@ final class DataDirectory implements Closeable {
 
     Path trash() {
         return besideChunks.resolve(TRASH);
-    }
-
-    Path manifests() {
-        return root.resolve("manifests");
     }
 
     Path quarantine() {

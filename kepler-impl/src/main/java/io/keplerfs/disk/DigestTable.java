@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * cells   64 sums of 16 bytes
  * </pre>
  *
- * <p>Changes are collected here and written once for each group of transactions, so a group of a thousand puts rewrites each
- * row once. Confined to the thread of its connection.
+ * <p>Changes go into the commit log and are collected here. They are written when SQLite commits, so thousands of puts rewrite
+ * each row once. Used by one thread at a time.
  */
 final class DigestTable {
     private static final int FIRST_OF_KIND = DigestCell.PARTITIONS;
@@ -49,10 +49,8 @@ final class DigestTable {
     }
 
     private final SqlConnection sql;
-    /** Changes by finished transactions of this group, by {@link #position}. */
-    private final NavigableMap<Integer, Digest> groupChanges = new TreeMap<>();
-
-    private final NavigableMap<Integer, Digest> transactionChanges = new TreeMap<>();
+    /** Changes that the table lacks, by {@link #position}. */
+    private final NavigableMap<Integer, Digest> pending = new TreeMap<>();
 
     DigestTable(SqlConnection sql) {
         this.sql = sql;
@@ -68,14 +66,24 @@ final class DigestTable {
 
     private void add(DigestCell cell, Digest difference) {
         if (!difference.isZero()) {
-            transactionChanges.merge(position(cell), difference, Digest::plus);
+            log(cell, difference);
         }
     }
 
+    private void log(DigestCell cell, Digest difference) {
+        LogEntry.DigestChange change = new LogEntry.DigestChange(position(cell), difference);
+        sql.log(change);
+        apply(change);
+    }
+
+    void apply(LogEntry.DigestChange change) {
+        pending.merge(change.cell(), change.difference(), Digest::plus);
+    }
+
     /** Counts a change of a register. A zero ballot stands for no row. */
-    void registerChanged(RegisterKey key, Ballot before, Ballot after) {
+    void registerChanged(DigestCell cell, RegisterKey key, Ballot before, Ballot after) {
         if (!before.equals(after)) {
-            DigestCell cell = DigestCell.of(key);
+
             add(cell, item(key, after).minus(item(key, before)));
         }
     }
@@ -113,44 +121,25 @@ final class DigestTable {
 
     /** Makes all sums of one kind zero. */
     void clear(DigestKind kind) {
-        int first = row(kind, 0);
-        int end = row(kind, DigestCell.PARTITIONS);
-        sql.update("DELETE FROM digests WHERE id >= ? AND id < ?", first, end);
-        int firstPosition = first * DigestCell.PER_PARTITION;
-        int endPosition = end * DigestCell.PER_PARTITION;
-        transactionChanges.subMap(firstPosition, endPosition).clear();
-        // The changes of the group stay, because this transaction may still be undone.
-        groupChanges
-                .subMap(firstPosition, endPosition)
-                .forEach((position, difference) -> transactionChanges.put(position, Digest.ZERO.minus(difference)));
+        sql.log(new LogEntry.DigestFlush());
+        flush();
+        sql.update("DELETE FROM digests WHERE id >= ? AND id < ?", row(kind, 0), row(kind, DigestCell.PARTITIONS));
     }
 
-    /** Adds the changes of the current transaction to its group. */
-    void endTransaction() {
-        transactionChanges.forEach((position, difference) -> groupChanges.merge(position, difference, Digest::plus));
-        transactionChanges.clear();
+    /** Forgets the collected changes, when SQLite rolls back. */
+    void discard() {
+        pending.clear();
     }
 
-    /** Discards the changes of the current transaction. */
-    void undoTransaction() {
-        transactionChanges.clear();
-    }
-
-    /** Discards the changes of the whole group. */
-    void undoGroup() {
-        transactionChanges.clear();
-        groupChanges.clear();
-    }
-
-    /** Writes the changes of the group. The commit follows. */
-    void writeGroup() {
+    /** Writes the collected changes. */
+    void flush() {
         Map<Integer, Map<Integer, Digest>> byRow = new TreeMap<>();
-        groupChanges.forEach((position, difference) -> {
+        pending.forEach((position, difference) -> {
             byRow.computeIfAbsent(position / DigestCell.PER_PARTITION, row -> new TreeMap<>())
                     .put(position % DigestCell.PER_PARTITION, difference);
         });
         byRow.forEach(this::change);
-        groupChanges.clear();
+        pending.clear();
     }
 
     private void change(int row, Map<Integer, Digest> differences) {
@@ -164,15 +153,13 @@ final class DigestTable {
             cell.write(bytes);
         }
         if (cells.stream().allMatch(Digest::isZero)) {
-            sql.update("DELETE FROM digests WHERE id = ?", row);
+            sql.updateUnlogged("DELETE FROM digests WHERE id = ?", List.of(row));
         } else {
             ByteBuffer sum = ByteBuffer.allocate(Digest.BYTES);
             root.write(sum);
-            sql.update(
+            sql.updateUnlogged(
                     "INSERT OR REPLACE INTO digests(id, root, cells) VALUES (?, ?, ?)",
-                    row,
-                    sum.array(),
-                    bytes.array());
+                    List.of(row, sum.array(), bytes.array()));
         }
     }
 
@@ -210,11 +197,9 @@ final class DigestTable {
                         first + from,
                         first + to)
                 .forEach(root -> roots.put(root.getKey(), root.getValue()));
-        for (NavigableMap<Integer, Digest> pending : List.of(groupChanges, transactionChanges)) {
-            pending.subMap((first + from) * DigestCell.PER_PARTITION, (first + to) * DigestCell.PER_PARTITION)
-                    .forEach((position, difference) ->
-                            roots.merge(position / DigestCell.PER_PARTITION - first, difference, Digest::plus));
-        }
+        pending.subMap((first + from) * DigestCell.PER_PARTITION, (first + to) * DigestCell.PER_PARTITION)
+                .forEach((position, difference) ->
+                        roots.merge(position / DigestCell.PER_PARTITION - first, difference, Digest::plus));
         roots.values().removeIf(Digest::isZero);
         return roots;
     }
@@ -222,12 +207,10 @@ final class DigestTable {
     List<Digest> cells(DigestKind kind, int partition) {
         int row = row(kind, partition);
         List<Digest> cells = stored(row);
-        for (NavigableMap<Integer, Digest> pending : List.of(groupChanges, transactionChanges)) {
-            pending.subMap(row * DigestCell.PER_PARTITION, (row + 1) * DigestCell.PER_PARTITION)
-                    .forEach((position, difference) -> cells.set(
-                            position % DigestCell.PER_PARTITION,
-                            cells.get(position % DigestCell.PER_PARTITION).plus(difference)));
-        }
+        pending.subMap(row * DigestCell.PER_PARTITION, (row + 1) * DigestCell.PER_PARTITION)
+                .forEach((position, difference) -> cells.set(
+                        position % DigestCell.PER_PARTITION,
+                        cells.get(position % DigestCell.PER_PARTITION).plus(difference)));
         return cells;
     }
 
@@ -240,7 +223,7 @@ final class DigestTable {
     }
 
     private static AcceptedBallot accepted(SqlRow row) throws SQLException {
-        return new AcceptedBallot(new RegisterKey(row.text(1), row.int32(2), row.text(3)), row.ballot(4));
+        return new AcceptedBallot(row.register(1), row.ballot(4));
     }
 
     List<Reference> references(DigestCell cell, @Nullable Reference cursor, int limit) {
@@ -272,8 +255,10 @@ final class DigestTable {
         Digest difference = counted.minus(known.get(cell.number()));
         boolean rootIsWrong = !known.stream().reduce(Digest.ZERO, Digest::plus).equals(root);
         if (rootIsWrong) {
-            // A change of zero makes {@link #writeGroup} write the row again, with a new root.
-            transactionChanges.merge(position(cell), Digest.ZERO, Digest::plus);
+            // A change of zero writes the row again, with a new root.
+            log(cell, Digest.ZERO);
+            sql.log(new LogEntry.DigestFlush());
+            flush();
         }
         add(cell, difference);
         return rootIsWrong || !difference.isZero();
@@ -293,15 +278,13 @@ final class DigestTable {
     void fill() {
         fillRegisters();
         countReferences(true);
-        endTransaction();
-        writeGroup();
+        flush();
     }
 
     /** Adds the references whose bytes are missing, in the transaction of a schema step. */
     void fillMissingBytes() {
         countReferences(false);
-        endTransaction();
-        writeGroup();
+        flush();
     }
 
     /** Adds all live references to LIVE chunks, or all others. */
@@ -337,7 +320,7 @@ final class DigestTable {
                     PAGE_ROWS);
             for (AcceptedBallot item : page) {
                 last = item.key();
-                registerChanged(item.key(), Ballot.ZERO, item.accepted());
+                registerChanged(DigestCell.of(last), item.key(), Ballot.ZERO, item.accepted());
                 if (DigestCell.counts(item.key(), item.accepted())) {
                     sql.update(
                             "UPDATE files SET cell = ? WHERE bucket = ? AND shard = ? AND key = ?",

@@ -3,6 +3,7 @@ package io.keplerfs.disk;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.wire.MalformedMessageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class DirectoryReset {
     private static final Logger log = LoggerFactory.getLogger(DirectoryReset.class);
     private static final List<String> MEMORY =
-            List.of("meta.db", "meta.db-wal", "meta.db-shm", "manifests", "quarantine");
+            List.of("meta.db", "meta.db-wal", "meta.db-shm", CommitLog.DIRECTORY, OldJournal.DIRECTORY, "quarantine");
 
     private final ThreadFactory threads;
     private final Supplier<UUID> newNodeId;
@@ -75,22 +76,18 @@ public final class DirectoryReset {
     /**
      * Refuses a directory whose metadata is complete, because a reset would only lose it.
      *
-     * @throws IOException if {@code meta.db} exists, is undamaged, and is as new as the journal beside it
+     * @throws IOException if {@code meta.db} exists, is undamaged, and fits the log beside it
      */
     public static void refuseComplete(Path directory) throws IOException {
         Path file = directory.resolve("meta.db");
         if (!Files.exists(file)) {
             return;
         }
-        List<JournalFile> journal = JournalFile.list(directory.resolve("manifests"));
-        long known = JournalEnd.of(JournalFile.current(journal), JournalFile.newestCheckpoint(journal))
-                .sequence();
         boolean whole;
         try (ReadOnlyDatabase database = ReadOnlyDatabase.open(file)) {
-            whole = database.isWhole()
-                    && database.sequence() >= known
-                    && database.canStartNode(Files.isDirectory(directory.resolve("manifests")));
-        } catch (IOException | MetadataException damaged) {
+            database.checkStart(directory);
+            whole = database.isWhole();
+        } catch (IOException | MetadataException | MalformedMessageException damaged) {
             log.info("{} is damaged: {}", file, damaged.getMessage());
             whole = false;
         }

@@ -16,6 +16,9 @@ interface Disk {
     /** Creates the file, or empties it. */
     Output create(Path file) throws IOException;
 
+    /** Opens or creates a segment of the commit log, and cuts it to this length. The bytes that stay are then durable. */
+    Output append(Path file, long length) throws IOException;
+
     /** Opens a chunk's file. */
     FileChannel open(Path file) throws IOException;
 
@@ -28,7 +31,7 @@ interface Disk {
     /** Makes all creations, renames and removals in the directory durable. */
     void forceDirectory(Path directory) throws IOException;
 
-    /** Makes the open SQLite transaction durable. */
+    /** Commits the open SQLite transaction. The next checkpoint makes it durable. */
     void commit(SqlConnection metadata) throws SQLException;
 
     /** Bytes that an unprivileged process may still write on the file system of the path. */

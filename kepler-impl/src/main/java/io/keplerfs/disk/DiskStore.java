@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores a node's chunks and metadata in one data directory. It holds the directory from {@link #open} to {@link #close}.
  *
- * <p>Transactions complete on the thread {@code kepler-<label>-store-writer}, all other calls on {@code store-reader} and
+ * <p>Transactions complete on the thread {@code kepler-<label>-store-writer}, and so do queries that waited for one.
+ * All other calls complete on {@code store-reader} and
  * {@code store-worker} threads. Do not call {@link #close} on any of them. {@code docs/formats.md} and {@code DataDirectory}
  * draw the layout of the directory.
  */
@@ -58,7 +59,7 @@ public final class DiskStore implements Store {
             FailureLatch failure,
             DiskOptions options) {
         this.directory = directory;
-        this.backups = new BackupWriter(directory, disk, options);
+        this.backups = new BackupWriter(directory, metadata, disk, options);
         this.metadata = metadata;
         this.chunks = chunks;
         this.failure = failure;
@@ -126,10 +127,23 @@ public final class DiskStore implements Store {
 
     @Override
     public <T> CompletableFuture<T> read(Function<Snapshot, T> query) {
-        return on(readers, () -> {
-            failure.check();
-            return metadata.read(query::apply);
-        });
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        // Not thenCompose, which would wrap the exception of a query.
+        on(readers, () -> {
+                    failure.check();
+                    return metadata.query(query::apply).whenComplete((result, failed) -> {
+                        if (failed == null) {
+                            answer.complete(result);
+                        } else {
+                            answer.completeExceptionally(failed);
+                        }
+                    });
+                })
+                .exceptionally(failed -> {
+                    answer.completeExceptionally(failed);
+                    return answer;
+                });
+        return answer;
     }
 
     @Override
@@ -203,13 +217,11 @@ public final class DiskStore implements Store {
             return CompletableFuture.completedFuture(List.of());
         }
         return on(readers, () -> {
-            List<RegisterRow> found =
-                    metadata.read(snapshot -> snapshot.tables().registers().damaged());
+            List<RegisterRow> found = metadata.repair().restoreAll();
             if (found.isEmpty()) {
                 searchedForDamage.set(met);
-                return found;
             }
-            return DamagedRows.restoreRegisters(metadata, directory.manifests(), found);
+            return found;
         });
     }
 
@@ -223,9 +235,9 @@ public final class DiskStore implements Store {
         return metadata.damagedRows();
     }
 
-    /** Writes a checkpoint now. */
-    void checkpointJournal() throws IOException {
-        metadata.checkpointJournal();
+    /** For tests, which run checkpoints and the cleaner themselves. */
+    MetadataDatabase metadata() {
+        return metadata;
     }
 
     /** Like {@link #reconcile}, on the calling thread. */

@@ -30,6 +30,19 @@ record FileDisk(boolean fsync) implements Disk {
     }
 
     @Override
+    public Output append(Path file, long length) throws IOException {
+        FileChannel channel = PrivateFiles.open(file);
+        try {
+            Output out = new ChannelOutput(file, channel.truncate(length).position(length), fsync);
+            out.force();
+            return out;
+        } catch (IOException failed) {
+            channel.close();
+            throw failed;
+        }
+    }
+
+    @Override
     public FileChannel open(Path file) throws IOException {
         return FileChannel.open(file, StandardOpenOption.READ);
     }
@@ -92,7 +105,8 @@ record FileDisk(boolean fsync) implements Disk {
         @Override
         public void force() throws IOException {
             if (fsync) {
-                channel.force(true);
+                // fdatasync, which covers the length of the file.
+                channel.force(false);
             }
         }
 

@@ -3,7 +3,6 @@ package io.keplerfs.disk;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.fatal.OutOfMemory;
-import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -20,15 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes all transactions to {@code meta.db} on one thread. All that are queued at a moment share one SQLite transaction and
- * one fsync, in the order of their arrival. Callers hear of the result after the fsync. Each function runs exactly once, and
- * one that throws is undone alone.
+ * Runs all transactions on one thread, in the order of their arrival. Those that are queued at a moment form a group, which
+ * shares one append to the {@link CommitLog} and one fdatasync. Callers hear of the result after that. A group that changes
+ * nothing writes nothing.
  *
- * <p>A function that finds a damaged row fails alone. If SQLite itself fails, the whole group fails. After a full disk the
- * writer continues. After an I/O error a restart may or may not find the group, so the store turns failed.
+ * <p>Each function runs exactly once. One that throws or finds a damaged row fails alone. If the log cannot be written, the
+ * whole group fails.
  *
- * <p>{@code sql} and {@code tables} are confined to {@link #thread}. Other threads add to the queue only under the lock, so
- * that nothing follows {@link #end}.
+ * <p>Other threads add to the queue only under the lock, so that nothing follows {@link #end}.
  */
 final class GroupCommit {
     private static final Logger log = LoggerFactory.getLogger(GroupCommit.class);
@@ -41,11 +39,7 @@ final class GroupCommit {
 
     private static final long LOG_PAUSE_MILLIS = 60_000;
 
-    private final SqlConnection sql;
-    private final Tables tables;
-    private final Disk disk;
-    private final ManifestJournal journal;
-    private final JournalBatch batch = new JournalBatch();
+    private final WriteConnection connection;
     private final FailureLatch failure;
     private final Supplier<Optional<String>> missing;
     private final LongAdder damagedRows;
@@ -64,21 +58,16 @@ final class GroupCommit {
     /**
      * @param missing says what is wrong if the directory has vanished. A commit into a deleted file would be lost
      * @param damagedRows counts the functions that met one
-     * @param committed runs after each commit
+     * @param committed runs after each group
      */
     GroupCommit(
-            SqlConnection sql,
+            WriteConnection connection,
             DiskOptions options,
-            Disk disk,
-            ManifestJournal journal,
             FailureLatch failure,
             Supplier<Optional<String>> missing,
             LongAdder damagedRows,
             Runnable committed) {
-        this.sql = sql;
-        this.tables = Tables.over(sql);
-        this.disk = disk;
-        this.journal = journal;
+        this.connection = connection;
         this.failure = failure;
         this.missing = missing;
         this.damagedRows = damagedRows;
@@ -128,9 +117,8 @@ final class GroupCommit {
             boolean last = false;
             while (!last) {
                 group.add(Uninterruptibles.takeUninterruptibly(queue));
-                queue.drainTo(group, MAX_GROUP - 1);
-                last = group.contains(end);
                 commit(group);
+                last = group.contains(end);
                 group.clear();
             }
         } catch (Throwable bug) {
@@ -144,84 +132,39 @@ final class GroupCommit {
         try {
             missing.get().ifPresent(why -> failure.trip(why, new IOException(why)));
             failure.check();
-            batch.clear();
-            sql.run("BEGIN IMMEDIATE");
-            for (Submission<?> submission : group) {
-                run(submission);
-            }
-            writeDigests();
-            numberGroup();
-            disk.commit(sql);
+            connection.writeGroup(() -> runQueued(group));
+            group.forEach(Submission::complete);
         } catch (IOException refused) {
+            logOnceAMinute(group.size(), refused);
             group.forEach(submission -> submission.fail(refused));
-            return;
-        } catch (SQLException failed) {
-            logOnceAMinute(group.size(), failed);
-            recover(failed);
-            IOException refusal = describe(failed);
-            group.forEach(submission -> submission.fail(refusal));
-            return;
         }
-        if (batch.hasChanges()) {
-            journal.append(batch);
-        }
-        group.forEach(Submission::complete);
+        connection.commitIfDue();
         committed.run();
     }
 
-    private IOException describe(SQLException failed) {
-        return SqliteErrors.isFull(failed)
-                ? new DiskFullException(
-                        "disk full: not written to meta.db in " + name + ": " + failed.getMessage()
-                                + "; make room on its disk",
-                        failed)
-                : new IOException("not written to meta.db in " + name + ": " + failed.getMessage(), failed);
-    }
-
-    private void writeDigests() throws SQLException {
-        try {
-            tables.digests().writeGroup();
-        } catch (MetadataException known) {
-            SQLException failed = sql.failure();
-            throw failed != null ? failed : new SQLException("digests: " + known.getMessage(), known);
+    /** Runs the group's first transaction, and adds queued ones for as long as there is room. */
+    private void runQueued(List<Submission<?>> group) {
+        run(group.get(0));
+        while (group.size() < MAX_GROUP && connection.groupIsOpen() && queue.drainTo(group, 1) == 1) {
+            run(group.get(group.size() - 1));
         }
     }
 
-    /** Numbers the group in the same commit, so that a start can compare meta.db with its journal. */
-    private void numberGroup() throws SQLException {
-        if (!batch.hasChanges()) {
-            return;
-        }
+    private <T> void run(Submission<T> submission) {
         try {
-            MetadataDatabase.numberGroup(tables, journal.nextSequence());
-        } catch (MetadataException known) {
-            log.debug("number of the group", known);
-        }
-        throwFailure();
-    }
-
-    private void run(Submission<?> submission) throws SQLException {
-        SqlTransaction transaction = new SqlTransaction(tables, wallMillis.getAsLong(), batch);
-        submission.run(transaction);
-        SQLException failed = sql.failure();
-        if (failed != null && SqliteErrors.concernsOneRow(failed)) {
-            logDamage(String.valueOf(failed.getMessage()));
-            damagedRows.increment();
-            sql.forgetFailure();
-            submission.thrown = describe(failed);
-        }
-        try {
-            if (submission.thrown == null) {
-                transaction.keep();
+            submission.result = connection.run(submission.function, wallMillis.getAsLong());
+        } catch (SQLException failed) {
+            submission.thrown = connection.explain(failed);
+            if (SqliteErrors.concernsOneRow(failed)) {
+                logDamage(String.valueOf(failed.getMessage()));
+                damagedRows.increment();
             } else {
-                transaction.undo();
+                logOnceAMinute(1, failed);
             }
-        } catch (MetadataException known) {
-            log.debug("savepoint", known);
-        } finally {
-            transaction.end();
+        } catch (Throwable byTheFunction) {
+            OutOfMemory.reportIfCauseOf(byTheFunction);
+            submission.thrown = byTheFunction;
         }
-        throwFailure();
     }
 
     /** Logs it once, because every request for the row meets it. */
@@ -232,16 +175,8 @@ final class GroupCommit {
         }
     }
 
-    /** Asks the connection, because a caller's function may have caught the exception. */
-    private void throwFailure() throws SQLException {
-        SQLException failed = sql.failure();
-        if (failed != null) {
-            throw failed;
-        }
-    }
-
     /** On a full disk every group can fail. */
-    private void logOnceAMinute(int transactions, SQLException failed) {
+    private void logOnceAMinute(int transactions, Exception failed) {
         long now = wallMillis.getAsLong();
         if (Math.abs(now - failureLoggedMillis) >= LOG_PAUSE_MILLIS) {
             failureLoggedMillis = now;
@@ -250,44 +185,6 @@ final class GroupCommit {
                     transactions,
                     name,
                     failed.getMessage());
-        }
-    }
-
-    /** Rolls back, and checks that a new transaction can begin. */
-    private void recover(SQLException cause) {
-        sql.forgetFailure();
-        tables.digests().undoGroup();
-        try {
-            sql.run("ROLLBACK");
-        } catch (SQLException noTransaction) {
-            // After some errors SQLite has rolled back by itself. The check below finds real trouble.
-            log.debug("rollback after a failed commit", noTransaction);
-        }
-        try {
-            sql.run("BEGIN IMMEDIATE");
-            sql.run("ROLLBACK");
-        } catch (SQLException stuck) {
-            stuck.addSuppressed(cause);
-            failure.trip("meta.db in " + name + " cannot roll back: " + stuck.getMessage(), stuck);
-        }
-        if (SqliteErrors.isFull(cause)) {
-            makeRoom();
-        }
-        if (SqliteErrors.leavesDoubt(cause)) {
-            failure.trip("meta.db in " + name + ": " + cause.getMessage(), cause);
-        }
-    }
-
-    /**
-     * Moves the log into meta.db, where it mostly replaces pages. The next group, perhaps a delete, can then use the log's
-     * space again.
-     */
-    private void makeRoom() {
-        try {
-            sql.number("PRAGMA wal_checkpoint(PASSIVE)");
-        } catch (MetadataException stillFull) {
-            log.debug("checkpoint on a full disk", stillFull);
-            sql.forgetFailure();
         }
     }
 
@@ -311,15 +208,6 @@ final class GroupCommit {
             this.function = function;
         }
 
-        void run(SqlTransaction transaction) {
-            try {
-                result = function.apply(transaction);
-            } catch (Throwable byTheFunction) {
-                OutOfMemory.reportIfCauseOf(byTheFunction);
-                thrown = byTheFunction;
-            }
-        }
-
         void complete() {
             if (thrown != null) {
                 future.completeExceptionally(thrown);
@@ -329,7 +217,7 @@ final class GroupCommit {
         }
 
         void fail(Throwable failure) {
-            future.completeExceptionally(thrown != null && !(thrown instanceof MetadataException) ? thrown : failure);
+            future.completeExceptionally(thrown != null ? thrown : failure);
         }
     }
 }

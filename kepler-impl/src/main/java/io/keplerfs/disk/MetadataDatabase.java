@@ -1,39 +1,41 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.spi.PendingWriteRow;
-import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
+import io.keplerfs.wire.MalformedMessageException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.JDBC;
 import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteJDBCLoader;
 
-/** Opens {@code meta.db} in WAL mode and brings its schema up to date. It has one writer and {@value #READERS} readers. */
+/**
+ * Opens {@code meta.db} and the {@link CommitLog} in front of it, and sends each query to the connection that can answer it. A
+ * start replays the log first and brings the schema up to date afterwards, so logged statements meet the tables they were
+ * written for.
+ */
 final class MetadataDatabase {
     /** A look-up takes some 20 µs, so a few connections serve many threads. */
     static final int READERS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(MetadataDatabase.class);
 
-    /** Setting of a long: number of the last group of transactions that the {@link ManifestJournal} must contain. */
-    private static final String JOURNAL = "journal";
+    /** Setting of the long 1: rows of an earlier release have values that the log lacks. */
+    static final String UNCONVERTED = "unconverted";
 
     /** Setting of any value in a file of the {@link BackupWriter}. No store opens it, because it lacks later promises. */
     static final String BACKUP = "backup";
@@ -44,11 +46,8 @@ final class MetadataDatabase {
      */
     private static final String UNPACK_DIRECTORY = "org.sqlite.tmpdir";
 
-    /** 40 MB of log between checkpoints. Measured to be half again as fast as SQLite's default of 1,000 pages. */
-    private static final int CHECKPOINT_PAGES = 10_000;
+    static final int PAGE_BYTES = 4 * 1024;
 
-    private static final int PAGE_BYTES = 4 * 1024;
-    private static final int LOG_KEPT_BYTES = 64 * 1024 * 1024;
     /** A query fails when the log has grown by so many times its usual size meanwhile: 256 MiB, or an eighth of a small disk. */
     private static final int LOG_GROWTH_PER_READ = 4;
 
@@ -58,131 +57,146 @@ final class MetadataDatabase {
     /** An operator's {@code sqlite3} shell may hold the lock for a moment. */
     private static final int BUSY_MILLIS = 10_000;
 
-    private final SqlConnection writing;
+    private final Path root;
+    private final OpenSegments segments;
+    private final WriteConnection writing;
     private final GroupCommit writer;
     private final ReadConnectionPool readers;
-    private final ManifestJournal journal;
-    private final LongAdder damagedRows;
+    private final Checkpointer checkpointer;
+    private final LogCleaner cleaner;
+    private final LongAdder damagedRows = new LongAdder();
+    private final ReadWriteLock segmentsInUse = new ReentrantReadWriteLock();
+
+    /** What {@link #close} closes, the newest first. */
+    private final Deque<AutoCloseable> opened;
 
     private MetadataDatabase(
-            SqlConnection writing,
-            GroupCommit writer,
-            ReadConnectionPool readers,
-            ManifestJournal journal,
-            LongAdder damagedRows) {
-        this.damagedRows = damagedRows;
-        this.journal = journal;
-        this.writing = writing;
-        this.writer = writer;
-        this.readers = readers;
+            DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
+            throws IOException, SQLException {
+        this.root = directory.root();
+        this.opened = opened;
+        this.segments = new OpenSegments(root.resolve(CommitLog.DIRECTORY));
+        opened.push(segments);
+        long reserve = Store.Usage.reserveBytes(disk.totalBytes(root));
+        Tables tables = connect(directory, options, WRITER_CACHE_KIB);
+        tables.sql().pragma("journal_size_limit = " + reserve);
+        CommitLog commitLog = recover(tables, disk, failure);
+        this.writing = new WriteConnection(root, disk, tables, commitLog, position(tables.sql(), root), failure);
+        this.readers = connectReaders(directory, options, reserve);
+        this.writer = new GroupCommit(
+                writing,
+                options,
+                failure,
+                directory::missing,
+                damagedRows,
+                () -> readers.committed(commitLog.appendedBytes()));
+        this.checkpointer =
+                new Checkpointer(connect(directory, options, READER_CACHE_KIB).sql(), writing, commitLog, reserve / 2);
+        this.cleaner = new LogCleaner(root, disk, this, commitLog);
     }
 
     static MetadataDatabase open(DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure)
             throws IOException {
-        List<SqlConnection> opened = new ArrayList<>();
+        Deque<AutoCloseable> opened = new ArrayDeque<>();
         try {
             unpackDriver(directory.temporary());
             // SQLite gives its log the same permissions as the database.
             PrivateFiles.create(directory.database());
-            SqlConnection writing = connect(directory.database(), WRITER_CACHE_KIB);
-            opened.add(writing);
-            // FULL fsyncs the log at every commit. NORMAL would lose the last commits in a power cut.
-            pragma(writing, "synchronous = " + (options.fsync() ? "FULL" : "OFF"));
-            long reserve = Store.Usage.reserveBytes(disk.totalBytes(directory.root()));
-            // The log must fit into the space reserved for it, also on a small disk.
-            pragma(writing, "wal_autocheckpoint = " + Math.min(CHECKPOINT_PAGES, reserve / 2 / PAGE_BYTES + 1));
-            pragma(writing, "journal_size_limit = " + Math.min(LOG_KEPT_BYTES, reserve));
-            Schema.bringUpToDate(writing);
-            refuseBackup(directory, Tables.over(writing));
-            // Makes the names of meta.db and its log durable. SQLite keeps both until the last connection closes.
-            disk.forceDirectory(directory.root());
-            for (int i = 0; i < READERS; i++) {
-                SqlConnection reading = connect(directory.database(), READER_CACHE_KIB);
-                opened.add(reading);
-                pragma(reading, "query_only = ON");
-            }
-            ManifestJournal journal = openJournal(directory, disk, Tables.over(writing));
-            LongAdder damagedRows = new LongAdder();
-            ReadConnectionPool readers = new ReadConnectionPool(
-                    opened.subList(1, opened.size()),
-                    Path.of(directory.database() + "-wal"),
-                    LOG_GROWTH_PER_READ * Math.min(LOG_KEPT_BYTES, reserve),
-                    damagedRows);
-            GroupCommit writer = new GroupCommit(
-                    writing, options, disk, journal, failure, directory::missing, damagedRows, readers::committed);
-            MetadataDatabase metadata = new MetadataDatabase(writing, writer, readers, journal, damagedRows);
-            writer.start();
-            journal.start(options, metadata.committed());
+            MetadataDatabase metadata = new MetadataDatabase(directory, options, disk, failure, opened);
+            metadata.start(directory, options);
             return metadata;
-        } catch (SQLException | MetadataException failed) {
-            closeQuietly(opened);
+        } catch (SQLException | MetadataException | MalformedMessageException failed) {
+            closeAll(opened);
             throw new IOException(
                     directory.database() + " cannot be opened: " + failed.getMessage()
-                            + ". Check the disk. If the file is damaged for good, make the directory a new member:"
-                            + " kepler rebuild --from-peers " + directory.root(),
+                            + ". Check the disk and its free space. If the file is damaged for good, make the directory"
+                            + " a new member: kepler rebuild --from-peers " + directory.root(),
                     failed);
         } catch (IOException failed) {
-            closeQuietly(opened);
+            closeAll(opened);
             throw failed;
         }
     }
 
-    private static void refuseBackup(DataDirectory directory, Tables tables) throws IOException {
-        if (tables.settings().find(BACKUP).isPresent()) {
-            throw new IOException("meta.db in " + directory.root()
-                    + " is a backup: it lacks later promises, and the node would break them."
-                    + " Restore the newer meta.db, " + orReset(directory));
+    /**
+     * The position up to which a meta.db has the log. 0 if it is new, or of a release without a log.
+     *
+     * @throws IOException if no node may start with it
+     */
+    static long position(SqlConnection sql, Path root) throws IOException {
+        boolean isNew = Schema.refuseNewer(sql) == 0;
+        SettingTable settings = new SettingTable(sql);
+        if (!isNew && settings.find(BACKUP).isPresent()) {
+            throw DataDirectory.lostPromises(root, "meta.db in " + root + " is a backup");
         }
-    }
-
-    private static String orReset(DataDirectory directory) {
-        return "or make the directory a new member that keeps its chunks: kepler rebuild --from-peers "
-                + directory.root();
-    }
-
-    private static ManifestJournal openJournal(DataDirectory directory, Disk disk, Tables tables) throws IOException {
-        Optional<Long> sequence = sequence(tables);
-        if (sequence.orElse(0L) > 0 && !Files.isDirectory(directory.manifests())) {
-            throw new IOException(directory.manifests()
-                    + " is missing. Without it meta.db may be an older copy, with which the"
-                    + " node would break its promises. Restore that directory, " + orReset(directory));
+        long position = isNew ? 0 : settings.number(CommitLog.POSITION);
+        if (position == 0) {
+            CommitLog.refuseUsed(root);
+            new OldJournal(root).refuseOlder(isNew ? 0 : settings.number(OldJournal.SEQUENCE));
         }
-        if (!Files.isDirectory(directory.manifests())) {
-            disk.createDirectory(directory.manifests());
-            disk.forceDirectory(directory.root());
+        return position;
+    }
+
+    /** Replays the log. The transaction stays open unless the schema changes, so a start needs no free space. */
+    private CommitLog recover(Tables tables, Disk disk, FailureLatch failure) throws IOException, SQLException {
+        long position = position(tables.sql(), root);
+        long end = position == 0 ? CommitLog.create(root, disk) : WriteConnection.replay(root, position, tables);
+        CommitLog commitLog = new CommitLog(root, disk, failure, end);
+        opened.push(commitLog);
+        // Also for the names of meta.db and its log. SQLite keeps both until the last connection closes.
+        disk.forceDirectory(root);
+        if (position == 0 || Schema.refuseNewer(tables.sql()) < Schema.version()) {
+            if (position > 0) {
+                tables.commitAt(end, disk);
+            }
+            upgrade(tables, end, disk);
+        } else if (end == position) {
+            tables.rollBack();
         }
-        tables.pendingWrites().restoreDamaged(directory.manifests());
-        boolean unknown = sequence.isEmpty()
-                && (!tables.registers().isEmpty()
-                        || !tables.pendingWrites().all(null).isEmpty());
-        return ManifestJournal.open(directory, disk, ManifestJournal.Limits.USUAL, sequence.orElse(0L), unknown);
+        return commitLog;
     }
 
-    static Optional<Long> sequence(Tables tables) {
-        return tables.settings().find(JOURNAL).map(bytes -> new WireReader(bytes).int64());
+    /** The new schema must be durable before the log gets a statement for it. */
+    private static void upgrade(Tables tables, long position, Disk disk) throws IOException, SQLException {
+        SqlConnection sql = tables.sql();
+        long usual = sql.number("PRAGMA synchronous");
+        sql.pragma("cache_spill = ON");
+        sql.pragma("synchronous = " + (usual == 0 ? "OFF" : "FULL"));
+        Schema.bringUpToDate(sql);
+        sql.run("BEGIN IMMEDIATE");
+        tables.commitAt(position, disk);
+        sql.pragma("synchronous = " + usual);
     }
 
-    static void numberGroup(Tables tables, long sequence) {
-        tables.settings().put(JOURNAL, new WireWriter().int64(sequence).toBytes());
+    private void start(DataDirectory directory, DiskOptions options) throws IOException {
+        writer.start();
+        opened.push(writing::tryCommit);
+        opened.push(writer::drainAndStop);
+        if (read(snapshot -> snapshot.setting(UNCONVERTED)).isPresent()) {
+            convert(directory);
+        } else {
+            repair().restoreFastWrites();
+        }
+        new OldJournal(root).delete();
+        checkpointer.start(options, cleaner);
+        opened.push(checkpointer::stop);
     }
 
-    private ManifestJournal.CommittedRows committed() {
-        return new ManifestJournal.CommittedRows() {
-            @Override
-            public List<RegisterRow> registersAfter(@Nullable RegisterKey cursor, int limit) throws IOException {
-                return read(snapshot -> snapshot.registersAfter(cursor, limit));
-            }
-
-            @Override
-            public List<PendingWriteRow> fastWrites() throws IOException {
-                return read(snapshot -> snapshot.pendingWrites((String) null));
-            }
-
-            @Override
-            public boolean isWhole() throws IOException {
-                return damage().isEmpty();
-            }
-        };
+    /** Moves the values of an earlier release into the log, in ordinary transactions. After a crash it does the rest. */
+    private void convert(DataDirectory directory) throws IOException {
+        log.info("converting {}: the values of its registers move into the commit log", root);
+        damagedRows.add(repair().restoreAll().size());
+        checkpoint();
+        try (SqlConnection sql = connectToChange(directory.database())) {
+            sql.run("VACUUM");
+            sql.pragma("wal_checkpoint(TRUNCATE)");
+        } catch (SQLException failed) {
+            log.warn("meta.db in {} keeps its size, and will reuse the space: {}", root, failed.getMessage());
+        }
+        writeNow(transaction -> transaction
+                .writable()
+                .sql()
+                .update("DELETE FROM settings WHERE name IN (?, ?)", UNCONVERTED, OldJournal.SEQUENCE));
     }
 
     /**
@@ -207,18 +221,31 @@ final class MetadataDatabase {
         }
     }
 
-    private static SqlConnection connect(Path database, int cacheKib) throws IOException, SQLException {
-        SqlConnection sql = new SqlConnection(JDBC.createConnection("jdbc:sqlite:" + database, new Properties()));
-        pragma(sql, "busy_timeout = " + BUSY_MILLIS);
+    private Tables connect(DataDirectory directory, DiskOptions options, int cacheKib)
+            throws IOException, SQLException {
+        SqlConnection sql = connectToChange(directory.database());
+        opened.push(sql);
         String mode = sql.first("PRAGMA journal_mode = WAL", row -> row.text(1)).orElse("");
         if (!mode.equals("wal")) {
-            sql.close();
-            throw new IOException(database + " cannot keep a write-ahead log (mode is '" + mode
+            throw new IOException(directory.database() + " cannot keep a write-ahead log (mode is '" + mode
                     + "'): put the data directory on a local disk");
         }
-        pragma(sql, "cache_size = -" + cacheKib);
-        pragma(sql, "temp_store = MEMORY");
-        return sql;
+        // NORMAL syncs only at checkpoints. With OFF a power cut could damage the file.
+        sql.pragma("synchronous = " + (options.fsync() ? "NORMAL" : "OFF"));
+        sql.pragma("cache_size = -" + cacheKib);
+        sql.pragma("temp_store = MEMORY");
+        return Tables.over(sql, segments);
+    }
+
+    private ReadConnectionPool connectReaders(DataDirectory directory, DiskOptions options, long reserve)
+            throws IOException, SQLException {
+        List<Tables> connections = new ArrayList<>();
+        for (int i = 0; i < READERS; i++) {
+            connections.add(connect(directory, options, READER_CACHE_KIB));
+            connections.get(i).sql().pragma("query_only = ON");
+        }
+        return new ReadConnectionPool(
+                connections, Path.of(directory.database() + "-wal"), LOG_GROWTH_PER_READ * reserve);
     }
 
     /** Opens a read-only connection for long queries. It accepts a file in any journal mode. */
@@ -231,23 +258,15 @@ final class MetadataDatabase {
         return new SqlConnection(JDBC.createConnection("jdbc:sqlite:" + database, readOnly.toProperties()));
     }
 
-    /** Opens a connection for a change in a file that no store uses. */
-    static SqlConnection connectToMark(Path copy) throws SQLException {
-        return new SqlConnection(JDBC.createConnection("jdbc:sqlite:" + copy, new Properties()));
-    }
-
-    private static void pragma(SqlConnection sql, String setting) throws SQLException {
-        sql.run("PRAGMA " + setting);
-    }
-
-    private static void closeQuietly(List<SqlConnection> opened) {
-        for (SqlConnection sql : opened) {
-            try {
-                sql.close();
-            } catch (SQLException failed) {
-                log.debug("closing after a failed open", failed);
-            }
-        }
+    /** Opens a connection that may write. */
+    static SqlConnection connectToChange(Path database) throws SQLException {
+        SQLiteConfig config = new SQLiteConfig();
+        config.setBusyTimeout(BUSY_MILLIS);
+        // The driver would run a statement of its own after each INSERT, and another one for its auto-commit.
+        config.setGetGeneratedKeys(false);
+        SQLiteConnection connection = JDBC.createConnection("jdbc:sqlite:" + database, config.toProperties());
+        connection.getConnectionConfig().setAutoCommit(false);
+        return new SqlConnection(connection);
     }
 
     /** Runs the function in the next group. The future completes on the writer's thread, after the commit is durable. */
@@ -262,11 +281,12 @@ final class MetadataDatabase {
 
     /** Checks every page. One table at a time, because the log grows during a query. */
     Optional<String> damage() throws IOException {
+        writing.tryCommit();
         List<String> names = read(snapshot -> snapshot.tables()
                 .sql()
                 .list("SELECT name FROM sqlite_master WHERE type = 'table'", row -> row.text(1)));
         for (String table : names) {
-            String found = read(snapshot -> snapshot.tables()
+            String found = readCommitted(snapshot -> snapshot.tables()
                     .sql()
                     .first("PRAGMA quick_check(" + table + ")", row -> row.text(1))
                     .orElse("no answer"));
@@ -277,35 +297,98 @@ final class MetadataDatabase {
         return Optional.empty();
     }
 
-    void checkpointJournal() throws IOException {
-        journal.checkpoint(committed());
+    void noteDamagedRow() {
+        damagedRows.increment();
+    }
+
+    ValueRepair repair() {
+        return new ValueRepair(root, this);
+    }
+
+    /** See {@link Checkpointer#checkpoint}. */
+    long checkpoint() throws IOException {
+        return checkpointer.checkpoint();
+    }
+
+    LogCleaner cleaner() {
+        return cleaner;
+    }
+
+    OpenSegments segments() {
+        return segments;
+    }
+
+    /** The cleaner deletes no segment while a thread holds the read lock. */
+    ReadWriteLock segmentsInUse() {
+        return segmentsInUse;
     }
 
     /** Like {@link #write}, but waits for the result. Not for the writer's thread. */
     <T> T writeNow(Function<SqlTransaction, T> function) throws IOException {
+        return await(writer.submit(function));
+    }
+
+    /** Like {@link #query}, but waits for the result. Not for the writer's thread. */
+    <T> T read(Function<SqlSnapshot, T> function) throws IOException {
+        return await(query(function));
+    }
+
+    private static <T> T await(CompletableFuture<T> future) throws IOException {
         try {
-            return writer.submit(function).join();
+            return future.join();
         } catch (CompletionException failed) {
-            Throwable cause = failed.getCause();
-            throw cause instanceof IOException told ? told : new IOException(failed);
+            throw failed.getCause() instanceof IOException told ? told : new IOException(failed);
         }
     }
 
-    /** Runs the function on the calling thread. */
-    <T> T read(Function<SqlSnapshot, T> function) throws IOException {
-        return readers.query(function);
+    /**
+     * Runs the function on the calling thread. The future completes when all that it has seen is durable. A function that takes
+     * long on the writer's connection runs again on one of its own.
+     */
+    <T> CompletableFuture<T> query(Function<SqlSnapshot, T> function) throws IOException {
+        try {
+            Optional<CompletableFuture<T>> answer = Optional.empty();
+            if (writing.isAhead()) {
+                answer = writing.query(function, true);
+                if (answer.isEmpty() && !writing.tryCommit()) {
+                    // The disk is full, so no other connection can see the newest state.
+                    answer = writing.query(function, false);
+                }
+            }
+            return answer.isPresent() ? answer.get() : CompletableFuture.completedFuture(readers.query(function));
+        } catch (SQLException failed) {
+            throw unreadable(failed);
+        }
+    }
+
+    private <T> T readCommitted(Function<SqlSnapshot, T> function) throws IOException {
+        try {
+            return readers.query(function);
+        } catch (SQLException failed) {
+            throw unreadable(failed);
+        }
+    }
+
+    private IOException unreadable(SQLException failed) {
+        if (SqliteErrors.concernsOneRow(failed)) {
+            noteDamagedRow();
+        }
+        return new IOException("meta.db cannot be read: " + failed.getMessage(), failed);
     }
 
     /** Finishes all submitted transactions, then closes. No other thread may be reading or writing. */
     void close() {
-        writer.drainAndStop();
-        journal.close();
-        readers.close();
-        try {
-            // The last connection, so SQLite moves the log into meta.db and removes it.
-            writing.close();
-        } catch (SQLException failed) {
-            log.warn("meta.db did not close cleanly; its log is replayed at the next start: {}", failed.getMessage());
+        closeAll(opened);
+    }
+
+    /** When its last connection closes, SQLite runs a checkpoint. */
+    private static void closeAll(Deque<AutoCloseable> opened) {
+        while (!opened.isEmpty()) {
+            try {
+                opened.pop().close();
+            } catch (Exception failed) {
+                log.warn("the metadata did not close cleanly; the next start replays its log: {}", failed.toString());
+            }
         }
     }
 }

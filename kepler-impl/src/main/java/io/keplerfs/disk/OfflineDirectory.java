@@ -15,16 +15,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the data directory of a stopped node, or a backup of its {@code meta.db}, as far as it is undamaged. It finds the
- * values of registers in {@code meta.db} and in the {@link ManifestJournal}, and the bytes of chunks. It writes nothing but the
+ * values of registers in {@code meta.db} and in the {@link CommitLog}, and the bytes of chunks. It writes nothing but the
  * lock. Not thread-safe.
  */
 public final class OfflineDirectory implements Closeable {
     private static final String DATABASE = "meta.db";
-    private static final String JOURNAL = "manifests";
+
     /** The trash counts too, because a chunk there is as good as any. */
     private static final List<String> CHUNK_PLACES = List.of("chunks", "trash", "chunks/trash");
 
@@ -37,7 +38,7 @@ public final class OfflineDirectory implements Closeable {
      * A place where a value is stored.
      *
      * @param ballot ballot of the value, higher for a newer one
-     * @param file file of the journal, null for {@code meta.db}
+     * @param file file of the log, null for {@code meta.db}
      * @param at position in that file
      */
     public record Place(Ballot ballot, @Nullable Path file, long at) {}
@@ -53,8 +54,8 @@ public final class OfflineDirectory implements Closeable {
      */
     public record Contents(Map<RegisterKey, List<Place>> registers, Map<FastWrite, List<Place>> fastWrites) {}
 
-    /** The newest values in the journal or in {@code meta.db}. */
-    private record NewestPlaces(Map<RegisterKey, Place> registers, Map<FastWrite, Place> fastWrites) {
+    /** The newest values in the log or in {@code meta.db}. */
+    record NewestPlaces(Map<RegisterKey, Place> registers, Map<FastWrite, Place> fastWrites) {
         boolean isIn(NewestPlaces other) {
             return other.registers.keySet().containsAll(registers.keySet())
                     && other.fastWrites.keySet().containsAll(fastWrites.keySet());
@@ -81,7 +82,9 @@ public final class OfflineDirectory implements Closeable {
         if (Files.isRegularFile(source)) {
             return new OfflineDirectory(source, null, ReadOnlyDatabase.open(source));
         }
-        if (!Files.isDirectory(source.resolve("chunks")) && !Files.isDirectory(source.resolve(JOURNAL))) {
+        if (Stream.of("chunks", CommitLog.DIRECTORY, OldJournal.DIRECTORY)
+                .map(source::resolve)
+                .noneMatch(Files::isDirectory)) {
             throw new IOException(source + " is neither a data directory nor a backup of meta.db");
         }
         // A directory without write permission has no running node, so it needs no lock.
@@ -121,32 +124,35 @@ public final class OfflineDirectory implements Closeable {
 
     /** Reads the whole source. To be called once. */
     public Contents contents() throws IOException {
-        NewestPlaces journal = new NewestPlaces(new HashMap<>(), new HashMap<>());
+        LogContents logged = new LogContents(source, notes);
+        NewestPlaces log = logged.places();
         NewestPlaces metadata = new NewestPlaces(new HashMap<>(), new HashMap<>());
-        JournalEnd end = readJournal(journal);
+
         boolean toItsEnd = readDatabase(metadata);
-        if (database != null && Files.isDirectory(source.resolve(JOURNAL))) {
-            removeDeleted(journal, end, metadata, toItsEnd ? database : null);
+        if (database != null && !logged.isEmpty()) {
+            removeDeleted(logged, metadata, toItsEnd ? database : null);
         }
-        return new Contents(
-                merged(journal.registers, metadata.registers), merged(journal.fastWrites, metadata.fastWrites));
+        return new Contents(merged(log.registers, metadata.registers), merged(log.fastWrites, metadata.fastWrites));
     }
 
     /**
      * Removes entries that were deleted since: if one of the two sources ends earlier and the other one is complete, entries
      * that only the earlier one has are gone. If neither is complete, all entries stay.
      */
-    private void removeDeleted(
-            NewestPlaces journal, JournalEnd end, NewestPlaces metadata, @Nullable ReadOnlyDatabase readable)
+    private void removeDeleted(LogContents logged, NewestPlaces metadata, @Nullable ReadOnlyDatabase readable)
             throws IOException {
-        long sequence = readable == null ? -1 : readable.sequence();
-        if (readable != null && sequence >= end.sequence() && (journal.isIn(metadata) || readable.isWhole())) {
-            journal.retain(metadata);
-        } else if (readable != null && sequence < end.sequence() && end.complete()) {
-            notes.add("meta.db is behind the manifest journal");
-            metadata.retain(journal);
+        NewestPlaces log = logged.places();
+        boolean behind = readable == null || logged.isAheadOf(readable);
+        if (readable != null && !behind && (log.isIn(metadata) || readable.isWhole())) {
+            log.retain(metadata);
+        } else if (readable != null
+                && behind
+                && logged.isComplete()
+                && readable.number(MetadataDatabase.UNCONVERTED) == 0) {
+            notes.add("meta.db is behind the commit log");
+            metadata.retain(log);
         } else {
-            notes.add("neither the journal nor meta.db is complete: deleted files may come back");
+            notes.add("neither the log nor meta.db is complete: deleted files may come back");
         }
     }
 
@@ -170,80 +176,31 @@ public final class OfflineDirectory implements Closeable {
         return notes.size() == before;
     }
 
-    private static <K> Map<K, List<Place>> merged(Map<K, Place> journal, Map<K, Place> metadata) {
+    private static <K> Map<K, List<Place>> merged(Map<K, Place> log, Map<K, Place> metadata) {
         Map<K, List<Place>> merged = new HashMap<>();
-        journal.forEach((key, where) -> merged.put(key, List.of(where)));
+        log.forEach((key, where) -> merged.put(key, List.of(where)));
         metadata.forEach((key, where) ->
                 merged.merge(key, List.of(where), (known, other) -> bestFirst(known.get(0), other.get(0))));
         return merged;
     }
 
-    /** The copy in the journal comes first, because it has a checksum. */
-    private static List<Place> bestFirst(Place journal, Place metadata) {
-        return metadata.ballot().compareTo(journal.ballot()) > 0
-                ? List.of(metadata, journal)
-                : List.of(journal, metadata);
-    }
-
-    private JournalEnd readJournal(NewestPlaces known) throws IOException {
-        Path journal = source.resolve(JOURNAL);
-        if (Files.isRegularFile(source)) {
-            return new JournalEnd(0, false);
-        }
-        List<JournalFile> files = JournalFile.current(JournalFile.list(journal));
-        if (files.isEmpty()) {
-            notes.add("there is no manifest journal");
-        }
-        JournalEnd end = JournalEnd.of(files, JournalFile.newestCheckpoint(files));
-        boolean whole = true;
-        for (JournalFile file : files) {
-            JournalFile.Reading reading = file.read((entry, at) -> apply(entry, file.path(), at, known));
-            whole &= reading.isWhole();
-            if (!reading.isWhole()) {
-                notes.add(file.path().getFileName() + " is damaged: " + reading.damagedEntries()
-                        + " damaged places skipped, " + reading.unreadBytes() + " bytes at its end not read");
-            }
-        }
-        if (!end.complete()) {
-            notes.add("the manifest journal is not complete");
-        }
-        return new JournalEnd(end.sequence(), end.complete() && whole);
-    }
-
-    private static void apply(JournalEntry entry, Path file, long at, NewestPlaces known) {
-        if (entry instanceof JournalEntry.Accepted accepted) {
-            keepNewest(known, accepted.key(), new Place(accepted.ballot(), file, at));
-        } else if (entry instanceof JournalEntry.Removed removed) {
-            known.registers.remove(removed.key());
-        } else if (entry instanceof JournalEntry.Fast fast) {
-            known.fastWrites.put(
-                    new FastWrite(fast.row().key(), fast.row().id()),
-                    new Place(fast.row().ballot(), file, at));
-        } else if (entry instanceof JournalEntry.Delivered delivered) {
-            known.fastWrites.remove(new FastWrite(delivered.key(), delivered.id()));
-        }
-    }
-
-    private static void keepNewest(NewestPlaces known, RegisterKey key, Place found) {
-        known.registers.merge(
-                key, found, (before, other) -> other.ballot().compareTo(before.ballot()) >= 0 ? other : before);
+    /** The copy in the log comes first, because it has a checksum. */
+    private static List<Place> bestFirst(Place log, Place metadata) {
+        return metadata.ballot().compareTo(log.ballot()) > 0 ? List.of(metadata, log) : List.of(log, metadata);
     }
 
     /** The encoded value at this place. */
     public byte[] value(RegisterKey key, Place where) throws IOException {
         return where.file() == null
                 ? metadata().value(key)
-                : journalEntry(where.file(), where.at(), JournalEntry.Accepted.class)
-                        .value();
+                : LogFile.valueAt(where.file(), where.at()).value();
     }
 
     /** The encoded value of a fast write at this place. */
     public byte[] value(FastWrite write, Place where) throws IOException {
         return where.file() == null
                 ? metadata().value(write)
-                : journalEntry(where.file(), where.at(), JournalEntry.Fast.class)
-                        .row()
-                        .value();
+                : LogFile.valueAt(where.file(), where.at()).value();
     }
 
     private ReadOnlyDatabase metadata() {
@@ -252,14 +209,6 @@ public final class OfflineDirectory implements Closeable {
             throw new IllegalArgumentException("nothing was located in " + source + "/meta.db");
         }
         return readable;
-    }
-
-    private static <T extends JournalEntry> T journalEntry(Path file, long at, Class<T> kind) throws IOException {
-        JournalEntry entry = JournalFile.entryAt(file, at);
-        if (!kind.isInstance(entry)) {
-            throw new IOException(file + " has changed while it was read");
-        }
-        return kind.cast(entry);
     }
 
     /**

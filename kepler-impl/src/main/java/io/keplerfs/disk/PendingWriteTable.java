@@ -3,14 +3,15 @@ package io.keplerfs.disk;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.io.IOException;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,15 +23,18 @@ import org.slf4j.LoggerFactory;
 final class PendingWriteTable {
     private static final Logger log = LoggerFactory.getLogger(PendingWriteTable.class);
 
-    private static final String COLUMNS = "bucket, shard, key, id, ballot_time, ballot_node, value, checksum";
+    private static final String COLUMNS =
+            "bucket, shard, key, id, ballot_time, ballot_node, value, checksum, log_position, log_bytes";
+    private static final String THIS_WRITE = RegisterTable.THIS_KEY + " AND id = ?4";
     private static final String SELECT = "SELECT " + COLUMNS + " FROM intents ";
     private static final String ORDER = " ORDER BY bucket, shard, key, ballot_time, ballot_node, id";
 
     private final SqlConnection sql;
+    private final LoggedValues values;
     private final Set<VersionId> reported = new HashSet<>();
 
     /** Rows of schemas up to 10 have an empty checksum. */
-    private record Stored(PendingWriteRow write, byte[] checksum) {
+    record Stored(PendingWriteRow write, byte[] checksum, LogSpan span) {
         boolean isWhole() {
             return checksum.length == 0 || Arrays.equals(checksum, checksumOf(write));
         }
@@ -42,7 +46,8 @@ final class PendingWriteTable {
         }
     }
 
-    PendingWriteTable(SqlConnection sql) {
+    PendingWriteTable(SqlConnection sql, LoggedValues values) {
+        this.values = values;
         this.sql = sql;
     }
 
@@ -54,75 +59,96 @@ final class PendingWriteTable {
         return bucket == null ? whole("") : whole("WHERE bucket = ?", bucket);
     }
 
-    private List<PendingWriteRow> whole(String condition, Object... values) {
+    private List<PendingWriteRow> whole(String condition, Object... parameters) {
         List<PendingWriteRow> whole = new ArrayList<>();
-        for (Stored row : sql.list(SELECT + condition + ORDER, PendingWriteTable::fromRow, values)) {
+        for (Stored row : sql.list(SELECT + condition + ORDER, PendingWriteTable::fromRow, parameters)) {
             if (row.isWhole()) {
                 whole.add(row.write());
             } else if (reported.add(row.write().id())) {
                 log.error(
-                        "a fast write of {} is damaged and is not delivered. Check the disk. A restart restores the write if the journal still has it",
+                        "a fast write of {} is damaged and is not delivered. Check the disk. A restart restores the write from the commit log",
                         row.write().key());
             }
         }
         return whole;
     }
 
-    /** Gives damaged rows their content back from the journal. Called at the start, before a checkpoint can replace the journal. */
-    void restoreDamaged(Path manifests) throws IOException {
-        List<Stored> damaged = sql
+    /** The rows that are damaged, or that the log lacks. */
+    List<Stored> faulty() {
+        return sql
                 .list(SELECT + "WHERE length(id) = 16 AND length(ballot_node) = 16", PendingWriteTable::fromRow)
                 .stream()
-                .filter(row -> !row.isWhole())
+                .filter(row -> !row.isWhole() || !values.isWhole(row.span()))
                 .toList();
-        if (damaged.isEmpty()) {
-            return;
-        }
-        for (JournalFile file : JournalFile.current(JournalFile.list(manifests))) {
-            file.read((entry, at) -> {
-                if (entry instanceof JournalEntry.Fast fast) {
-                    damaged.stream()
-                            .filter(row -> row.isRowOf(fast.row()))
-                            .forEach(row -> replace(row.write(), fast.row()));
-                }
-            });
-        }
     }
 
-    private void replace(PendingWriteRow damaged, PendingWriteRow original) {
-        put(original);
-        if (!damaged.key().equals(original.key()) || !damaged.id().equals(original.id())) {
-            remove(damaged.key(), damaged.id());
+    /** Does nothing if the row was delivered, replaced or moved meanwhile. */
+    void replace(Stored faulty, PendingWriteRow original) {
+        PendingWriteRow write = faulty.write();
+        if (span(write.key(), write.id()).equals(Optional.of(faulty.span()))) {
+            remove(write.key(), write.id());
+            put(original);
         }
-        log.warn("restored a damaged fast write of {} from the journal; check the disk", original.key());
     }
 
     void put(PendingWriteRow write) {
+        RegisterKey key = write.key();
+        LogSpan span = values.append(
+                new LogEntry.Fast(key, write.id(), write.ballot(), write.value()),
+                span(key, write.id()).orElse(LogSpan.NONE));
         sql.update(
-                "INSERT OR REPLACE INTO intents(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-                write.key().bucket(),
-                write.key().shard(),
-                write.key().key(),
+                "INSERT OR REPLACE INTO intents(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                key.bucket(),
+                key.shard(),
+                key.key(),
                 write.id(),
                 write.ballot().time(),
                 write.ballot().node(),
                 write.value(),
-                checksumOf(write));
+                checksumOf(write),
+                span.position(),
+                span.bytes());
     }
 
-    /** False if there is none. */
-    boolean remove(RegisterKey key, VersionId id) {
-        String statement = "DELETE FROM intents WHERE bucket = ? AND shard = ? AND key = ? AND id = ?";
-        return sql.update(statement, key.bucket(), key.shard(), key.key(), id) == 1;
+    /** Appends the write to the log once more, if its row still points to this place. */
+    void move(LogEntry.Fast write, LogSpan from) {
+        RegisterKey key = write.key();
+        if (span(key, write.id()).equals(Optional.of(from))) {
+            long to = values.append(write, from).position();
+            sql.update(
+                    "UPDATE intents SET log_position = ?5" + THIS_WRITE,
+                    key.bucket(),
+                    key.shard(),
+                    key.key(),
+                    write.id(),
+                    to);
+        }
     }
 
-    /** The frame of its journal entry: length and CRC-32C. */
+    void remove(RegisterKey key, VersionId id) {
+        span(key, id).ifPresent(span -> {
+            sql.update("DELETE FROM intents" + THIS_WRITE, key.bucket(), key.shard(), key.key(), id);
+            values.release(key, span);
+        });
+    }
+
+    private Optional<LogSpan> span(RegisterKey key, VersionId id) {
+        String query = "SELECT log_position, log_bytes FROM intents" + THIS_WRITE;
+        return sql.first(query, row -> row.span(1), key.bucket(), key.shard(), key.key(), id);
+    }
+
+    /** Length and CRC-32C of the body of its log entry. */
     private static byte[] checksumOf(PendingWriteRow write) {
-        return Arrays.copyOf(new JournalEntry.Fast(write).framed(), JournalEntry.FRAME_BYTES);
+        ByteBuffer head = new LogEntry.Fast(write.key(), write.id(), write.ballot(), new byte[0]).body();
+        ByteBuffer checksum = ByteBuffer.allocate(2 * Integer.BYTES).putInt(head.remaining() + write.value().length);
+        CRC32C crc = new CRC32C();
+        crc.update(head);
+        crc.update(write.value());
+        return checksum.putInt((int) crc.getValue()).array();
     }
 
     private static Stored fromRow(SqlRow row) throws SQLException {
-        RegisterKey key = new RegisterKey(row.text(1), row.int32(2), row.text(3));
-        return new Stored(new PendingWriteRow(key, row.version(4), row.ballot(5), row.bytes(7)), row.bytes(8));
+        PendingWriteRow write = new PendingWriteRow(row.register(1), row.version(4), row.ballot(5), row.bytes(7));
+        return new Stored(write, row.bytes(8), row.span(9));
     }
 }

@@ -41,7 +41,8 @@ record QueueTable(SqlConnection sql) {
 
     private static final String REMOVE_FOR = """
             DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN
-              (SELECT kind, id, target_node_id FROM replication_queue WHERE target_node_id = ? LIMIT ?)""";
+              (SELECT kind, id, target_node_id FROM replication_queue WHERE target_node_id = ?
+                ORDER BY priority, next_attempt, kind, id LIMIT ?)""";
 
     List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {
         return target == null

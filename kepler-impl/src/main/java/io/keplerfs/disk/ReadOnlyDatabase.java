@@ -7,6 +7,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteJDBCLoader;
@@ -18,17 +19,23 @@ final class ReadOnlyDatabase implements Closeable {
     private static final String KEY = "bucket, shard, key";
     private static final String ACCEPTED =
             "SELECT " + KEY + ", accepted_time, accepted_node FROM files WHERE length(value) > 0";
-    private static final String FORWARDS = " ORDER BY " + KEY;
+
     private static final String BACKWARDS = " ORDER BY bucket DESC, shard DESC, key DESC";
 
     private final Path file;
     private final SqlConnection sql;
-    private final boolean hasChecksums;
+    private final OpenSegments segments;
+    private final Set<String> columns;
 
     private ReadOnlyDatabase(Path file, SqlConnection sql) {
         this.file = file;
         this.sql = sql;
-        this.hasChecksums = sql.number("SELECT count(*) FROM pragma_table_info('files') WHERE name = 'checksum'") == 1;
+        this.segments = new OpenSegments(file.resolveSibling(CommitLog.DIRECTORY));
+        this.columns = Set.copyOf(sql.list("SELECT name FROM pragma_table_info('files')", row -> row.text(1)));
+    }
+
+    private boolean pointsIntoLog() {
+        return columns.contains("log_position");
     }
 
     @FunctionalInterface
@@ -68,12 +75,13 @@ final class ReadOnlyDatabase implements Closeable {
      * @throws IOException if some may be missing
      */
     void registers(RegisterVisitor visitor) throws IOException {
+        String accepted = ACCEPTED + (pointsIntoLog() ? " OR log_position <> 0" : "");
         try {
-            scan(ACCEPTED + FORWARDS, visitor);
+            scan(accepted + " ORDER BY " + (pointsIntoLog() ? "id" : KEY), visitor);
         } catch (MetadataException damaged) {
             sql.forgetFailure();
             try {
-                scan(ACCEPTED + BACKWARDS, visitor);
+                scan(accepted + (pointsIntoLog() ? " ORDER BY id DESC" : BACKWARDS), visitor);
             } catch (MetadataException | IOException again) {
                 sql.forgetFailure();
                 damaged.addSuppressed(again);
@@ -84,7 +92,7 @@ final class ReadOnlyDatabase implements Closeable {
 
     /** In one query, because a damaged key would be a wrong cursor. */
     private void scan(String query, RegisterVisitor visitor) throws IOException {
-        all(query, row -> visitor.register(key(row), row.ballot(4)));
+        all(query, row -> visitor.register(row.register(1), row.ballot(4)));
     }
 
     /** @throws IOException if some may be missing */
@@ -92,7 +100,8 @@ final class ReadOnlyDatabase implements Closeable {
         try {
             all(
                     "SELECT " + KEY + ", id, ballot_time, ballot_node FROM intents",
-                    row -> visitor.fastWrite(new OfflineDirectory.FastWrite(key(row), row.version(4)), row.ballot(5)));
+                    row -> visitor.fastWrite(
+                            new OfflineDirectory.FastWrite(row.register(1), row.version(4)), row.ballot(5)));
         } catch (MetadataException damaged) {
             sql.forgetFailure();
             throw new IOException(file + " cannot be read to its end: " + damaged.getMessage(), damaged);
@@ -137,40 +146,31 @@ final class ReadOnlyDatabase implements Closeable {
         }
     }
 
-    /** The number of the last group of transactions. 0 in databases of releases without a journal. */
-    long sequence() throws IOException {
+    /** A setting of one long, 0 if there is none. */
+    long number(String setting) throws IOException {
         try {
-            return MetadataDatabase.sequence(Tables.over(sql)).orElse(0L);
+            return new SettingTable(sql).number(setting);
         } catch (MetadataException | MalformedMessageException damaged) {
             sql.forgetFailure();
             throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
         }
     }
 
-    /** Whether a node may start with this database, as far as the file alone can tell. */
-    boolean canStartNode(boolean journalIsThere) throws IOException {
-        try {
-            return Tables.over(sql).settings().find(MetadataDatabase.BACKUP).isEmpty()
-                    && (journalIsThere || sequence() == 0);
-        } catch (MetadataException damaged) {
-            sql.forgetFailure();
-            throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
+    /** Throws the reason why no node can start with this database and the log in this directory, if there is one. */
+    void checkStart(Path root) throws IOException {
+        long position = MetadataDatabase.position(sql, root);
+        if (position > 0) {
+            LogReplay.check(root, position, Schema.refuseNewer(sql));
         }
     }
 
-    private static RegisterKey key(SqlRow row) throws SQLException {
-        return new RegisterKey(row.text(1), row.int32(2), row.text(3));
-    }
-
     byte[] value(RegisterKey key) throws IOException {
-        return valueOf(
-                hasChecksums
-                        ? RegisterTable.BY_KEY
-                        : "SELECT value FROM files WHERE bucket = ? AND shard = ? AND key = ?",
-                row -> hasChecksums ? RegisterTable.fromRow(row).value() : row.bytes(1),
-                key.bucket(),
-                key.shard(),
-                key.key());
+        String before = RegisterTable.OF_EVERY_SCHEMA
+                + (columns.contains("checksum") ? ", live * length(value), checksum, 0, 0" : ", 0, NULL, 0, 0");
+        String query =
+                "SELECT " + (pointsIntoLog() ? RegisterTable.COLUMNS : before) + " FROM files" + RegisterTable.THIS_KEY;
+        RegisterTable table = Tables.over(sql, segments).registers();
+        return valueOf(query, row -> table.fromRow(row).value(), key.bucket(), key.shard(), key.key());
     }
 
     byte[] value(OfflineDirectory.FastWrite write) throws IOException {
@@ -196,6 +196,7 @@ final class ReadOnlyDatabase implements Closeable {
 
     @Override
     public void close() throws IOException {
+        segments.close();
         try {
             sql.close();
         } catch (SQLException failed) {

@@ -44,17 +44,20 @@ final class RegisterChecksum {
     }
 
     private static int ofRow(RegisterRow row) {
-        byte[] all = new WireWriter()
+        CRC32C crc = new CRC32C();
+        crc.update(new WireWriter()
                 .text(row.key().bucket())
                 .int64(row.key().shard())
                 .text(row.key().key())
                 .ballot(row.promised())
                 .ballot(row.accepted())
                 .bool(row.live())
-                .bytes(row.value())
-                .raw(row.memory())
-                .toBytes();
-        return crc(all, 0, all.length);
+                .uint(row.value().length)
+                .toBuffer());
+        crc.update(row.value());
+        crc.update(row.memory());
+        // Rows of earlier releases are listed whole, so their checksums stay right.
+        return (int) crc.getValue() ^ (row.live() ? row.value().length - row.listedBytes() : 0);
     }
 
     private static int crc(byte[] bytes, int from, int length) {

@@ -5,160 +5,256 @@ import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps registers in the table {@code files}. */
-record RegisterTable(SqlConnection sql, DigestTable digests) {
-    private static final String KEPT_ASIDE =
+/**
+ * Keeps registers in the table {@code files}. A row points to its value in the {@link CommitLog}. A short value is in the row
+ * too. So is every value in a backup, and in a row of an earlier release until it is converted.
+ */
+record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values) {
+    /** Tombstones, locks, buckets and the manifests of a few chunks are shorter. */
+    static final int MAX_VALUE_IN_ROW = 512;
+
+    static final String OF_EVERY_SCHEMA =
             "bucket, shard, key, promised_time, promised_node, accepted_time, accepted_node, value, memory";
-    static final String COLUMNS = KEPT_ASIDE + ", live, checksum";
-    private static final String SELECT = "SELECT " + COLUMNS + " FROM files ";
-    static final String BY_KEY = SELECT + "WHERE bucket = ? AND shard = ? AND key = ?";
-    /** Names the index, because SQLite may otherwise scan the whole table with every live register in it. */
-    private static final String SELECT_NOT_LIVE = SELECT + "INDEXED BY files_not_live WHERE live = 0";
+    static final String COLUMNS = OF_EVERY_SCHEMA + ", listed_bytes, checksum, log_position, log_bytes";
+    static final String THIS_KEY = " WHERE bucket = ?1 AND shard = ?2 AND key = ?3";
 
-    private static final String ORDER = " ORDER BY bucket, shard, key LIMIT ?";
-    private static final String ALL = SELECT + ORDER;
-    private static final String ALL_ABOVE = SELECT + "WHERE (bucket, shard, key) > (?, ?, ?)" + ORDER;
-    private static final String NOT_LIVE = SELECT_NOT_LIVE + ORDER;
-    private static final String NOT_LIVE_ABOVE = SELECT_NOT_LIVE + " AND (bucket, shard, key) > (?, ?, ?)" + ORDER;
-    private static final String PUT =
-            "INSERT OR REPLACE INTO files(" + COLUMNS + ", cell) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-    private static final String THIS_KEY = " WHERE bucket = ? AND shard = ? AND key = ?";
-    private static final String SET_ASIDE =
-            "INSERT OR REPLACE INTO files_aside(" + KEPT_ASIDE + ") SELECT " + KEPT_ASIDE + " FROM files" + THIS_KEY;
-    private static final int NOWHERE = -1;
-    /** Where {@link #COLUMNS} has it. */
+    /** Where {@link #COLUMNS} has them. */
+    private static final int VALUE = 8;
+
     private static final int CHECKSUM = 11;
+    private static final int SPAN = 12;
 
-    private static final String REMOVE = "DELETE FROM files" + THIS_KEY;
+    private static final String SELECT = "SELECT " + COLUMNS + " FROM files ";
+    private static final String ORDER = " ORDER BY bucket, shard, key LIMIT ?";
+    private static final String ABOVE = "(bucket, shard, key) > (?, ?, ?)" + ORDER;
+    private static final String ALL = SELECT + "WHERE " + ABOVE;
 
-    RegisterRow find(RegisterKey key) {
-        return sql.first(BY_KEY, RegisterTable::fromRow, key.bucket(), key.shard(), key.key())
-                .orElseGet(() -> RegisterRow.untouched(key));
-    }
+    /** Names the index, because SQLite may otherwise scan the whole table with every live register in it. */
+    private static final String NOT_LIVE = SELECT + "INDEXED BY files_not_live WHERE listed_bytes = 0 AND " + ABOVE;
 
-    List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {
-        return cursor == null
-                ? sql.list(ALL, RegisterTable::fromRow, limit)
-                : sql.list(ALL_ABOVE, RegisterTable::fromRow, cursor.bucket(), cursor.shard(), cursor.key(), limit);
-    }
+    private static final String INSERT =
+            "INSERT INTO files(" + COLUMNS + ", listed, cell) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
-    List<RegisterRow> notLiveAfter(@Nullable RegisterKey cursor, int limit) {
-        return cursor == null
-                ? sql.list(NOT_LIVE, RegisterTable::fromRow, limit)
-                : sql.list(
-                        NOT_LIVE_ABOVE, RegisterTable::fromRow, cursor.bucket(), cursor.shard(), cursor.key(), limit);
+    /** SQLite rewrites an index if a statement sets one of its columns. So these two set only what changes. */
+    private static final String ACCEPT =
+            "UPDATE files SET (promised_time, promised_node, accepted_time, accepted_node, value, memory,"
+                    + " listed_bytes, checksum, log_position, log_bytes, listed)"
+                    + " = (?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)" + THIS_KEY;
+
+    private static final String PROMISE =
+            "UPDATE files SET promised_time = ?4, promised_node = ?5, checksum = ?6" + THIS_KEY;
+
+    private static final int NOWHERE = -1;
+    private static final byte[] NONE = new byte[0];
+
+    /** A register and the place of its value in the log. */
+    record Stored(RegisterRow row, LogSpan span, boolean exists) {
+        static Stored absent(RegisterKey key) {
+            return new Stored(RegisterRow.untouched(key), LogSpan.NONE, false);
+        }
     }
 
     /**
-     * @param accepted ballot of the row, zero if there is none
-     * @return whether there was a row
+     * The state of a row.
+     *
+     * @param isUnlogged whether the row is sound and has a value that the log lacks
+     * @param replacement see {@link io.keplerfs.spi.Store#damagedRegisters}. Empty if the row is sound, or if nobody knows what it
+     *     has promised
      */
-    boolean remove(RegisterKey key, Ballot accepted) {
-        digests.registerChanged(key, accepted, Ballot.ZERO);
-        return sql.update(REMOVE, key.bucket(), key.shard(), key.key()) == 1;
+    record Check(RegisterKey key, boolean isSound, boolean isUnlogged, Optional<RegisterRow> replacement) {}
+
+    Stored find(RegisterKey key) {
+        return byKey(key, row -> stored(key, row)).orElseGet(() -> Stored.absent(key));
+    }
+
+    private <T> Optional<T> byKey(RegisterKey key, SqlConnection.RowMapper<T> mapper) {
+        return sql.first(SELECT + THIS_KEY, mapper, key.bucket(), key.shard(), key.key());
+    }
+
+    List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {
+        return page(ALL, this::fromRow, cursor, limit);
+    }
+
+    List<RegisterRow> notLiveAfter(@Nullable RegisterKey cursor, int limit) {
+        return page(NOT_LIVE, this::fromRow, cursor, limit);
+    }
+
+    private <T> List<T> page(String query, SqlConnection.RowMapper<T> mapper, @Nullable RegisterKey cursor, int limit) {
+        RegisterKey above = cursor == null ? new RegisterKey("", -1, "") : cursor;
+        return sql.list(query, mapper, above.bucket(), above.shard(), above.key(), limit);
     }
 
     boolean isEmpty() {
         return sql.number("SELECT EXISTS(SELECT 1 FROM files)") == 0;
     }
 
-    /** @param accepted ballot of the row, zero if there is none */
-    void put(RegisterRow row, Ballot accepted) {
-        digests.registerChanged(row.key(), accepted, row.accepted());
-        sql.update(
-                PUT,
-                row.key().bucket(),
-                row.key().shard(),
-                row.key().key(),
-                row.promised().time(),
-                row.promised().node(),
-                row.accepted().time(),
-                row.accepted().node(),
-                row.value(),
-                row.memory(),
-                row.live() ? 1 : 0,
-                RegisterChecksum.of(row),
-                DigestCell.counts(row) ? DigestCell.of(row.key()).index() : NOWHERE);
+    void put(RegisterRow row, Stored before) {
+        RegisterKey key = row.key();
+        RegisterRow old = before.row();
+        if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
+            write(row, log(row, before.span()), before);
+        } else if (before.exists()
+                && row.listedBytes() == old.listedBytes()
+                && Arrays.equals(row.memory(), old.memory())) {
+            Ballot promised = row.promised();
+            sql.update(
+                    PROMISE,
+                    key.bucket(),
+                    key.shard(),
+                    key.key(),
+                    promised.time(),
+                    promised.node(),
+                    RegisterChecksum.of(row));
+        } else {
+            write(row, before.span(), before);
+        }
     }
 
-    /**
-     * @param accepted ballot of the row, zero if there is none
-     * @return whether there was a row
-     */
-    boolean setAside(RegisterKey key, Ballot accepted) {
-        sql.update(SET_ASIDE, key.bucket(), key.shard(), key.key());
-        return remove(key, accepted);
+    private LogSpan log(RegisterRow row, LogSpan replaced) {
+        if (row.value().length == 0) {
+            values.release(row.key(), replaced);
+            return LogSpan.NONE;
+        }
+        return values.append(new LogEntry.Accepted(row.key(), row.accepted(), row.value()), replaced);
     }
 
-    /** See {@link io.keplerfs.spi.Store#damagedRegisters}. Reads every row. */
-    List<RegisterRow> damaged() {
-        return sql.list(SELECT, RegisterTable::replacement).stream()
-                .flatMap(Optional::stream)
-                .toList();
+    private void write(RegisterRow row, LogSpan span, Stored before) {
+        RegisterKey key = row.key();
+        DigestCell cell = DigestCell.of(key);
+        int counted = DigestCell.counts(row) ? cell.index() : NOWHERE;
+        digests.registerChanged(cell, key, before.row().accepted(), row.accepted());
+        List<Object> columns =
+                columns(row, span.isNone() || row.value().length <= MAX_VALUE_IN_ROW ? row.value() : NONE);
+        Collections.addAll(columns, row.listedBytes(), RegisterChecksum.of(row), span.position(), span.bytes());
+        columns.add(RegisterListing.column(row));
+        if (!before.exists()) {
+            columns.add(counted);
+        }
+        sql.update(before.exists() ? ACCEPT : INSERT, columns.toArray());
+        if (before.exists() && DigestCell.counts(row) != DigestCell.counts(before.row())) {
+            sql.update("UPDATE files SET cell = ?4" + THIS_KEY, key.bucket(), key.shard(), key.key(), counted);
+        }
     }
 
-    /** The damaged row as it was, if the value that the journal has for it fits its checksum. */
-    Optional<RegisterRow> restored(JournalEntry.Accepted entry) {
-        RegisterKey key = entry.key();
-        return sql.first(
-                        BY_KEY,
-                        row -> {
-                            RegisterRow before = new RegisterRow(
-                                    key,
-                                    row.ballot(4),
-                                    entry.ballot(),
-                                    entry.value(),
-                                    row.bytes(9),
-                                    row.int32(10) == 1);
-                            return RegisterChecksum.fits(row.bytes(CHECKSUM), before)
-                                    ? Optional.of(before)
-                                    : Optional.<RegisterRow>empty();
-                        },
-                        key.bucket(),
-                        key.shard(),
-                        key.key())
+    /** The values for {@link #OF_EVERY_SCHEMA}. */
+    private static List<Object> columns(RegisterRow row, byte[] value) {
+        List<Object> columns = new ArrayList<>(2 * VALUE);
+        RegisterKey key = row.key();
+        Collections.addAll(columns, key.bucket(), key.shard(), key.key());
+        Collections.addAll(columns, row.promised().time(), row.promised().node());
+        Collections.addAll(columns, row.accepted().time(), row.accepted().node(), value, row.memory());
+        return columns;
+    }
+
+    /** Appends the value to the log once more, if the row still points to this place. */
+    void move(LogEntry.Accepted value, LogSpan from) {
+        RegisterKey key = value.key();
+        if (sql.number("SELECT log_position FROM files" + THIS_KEY, key.bucket(), key.shard(), key.key())
+                == from.position()) {
+            long to = values.append(value, from).position();
+            sql.update("UPDATE files SET log_position = ?4" + THIS_KEY, key.bucket(), key.shard(), key.key(), to);
+        }
+    }
+
+    /** Gives the log the value that the row has. */
+    void logAgain(RegisterKey key) {
+        Stored stored = find(key);
+        if (stored.exists()) {
+            write(stored.row(), log(stored.row(), stored.span()), stored);
+        }
+    }
+
+    void remove(Stored stored) {
+        RegisterKey key = stored.row().key();
+        if (stored.exists()) {
+            digests.registerChanged(DigestCell.of(key), key, stored.row().accepted(), Ballot.ZERO);
+            delete(key, stored.span());
+        }
+    }
+
+    private void delete(RegisterKey key, LogSpan span) {
+        sql.update("DELETE FROM files" + THIS_KEY, key.bucket(), key.shard(), key.key());
+        values.release(key, span);
+    }
+
+    void setAside(Stored stored) {
+        if (stored.exists()) {
+            sql.update(
+                    "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                    columns(stored.row(), stored.row().value()).toArray());
+            remove(stored);
+        }
+    }
+
+    /** Checks the rows above the cursor, and their values in the log. */
+    List<Check> check(@Nullable RegisterKey cursor, int limit) {
+        return page(ALL, this::check, cursor, limit);
+    }
+
+    private Check check(SqlRow row) throws SQLException {
+        RegisterKey key = row.register(1);
+        try {
+            LogSpan span = stored(key, row).span();
+            return new Check(key, true, row.bytes(VALUE).length > 0 && !values.isWhole(span), Optional.empty());
+        } catch (SQLException damaged) {
+            Optional<RegisterRow> replacement = RegisterChecksum.highestTime(row.bytes(CHECKSUM)).stream()
+                    .mapToObj(time ->
+                            new RegisterRow(key, new Ballot(time + 1, Ballot.ZERO.node()), Ballot.ZERO, NONE, NONE))
+                    .findAny();
+            return new Check(key, false, false, replacement);
+        }
+    }
+
+    /** The damaged row as it was, if this value from the log fits its checksum. */
+    Optional<RegisterRow> restored(LogEntry.Accepted entry) {
+        return byKey(entry.key(), row -> {
+                    try {
+                        return Optional.of(checked(entry.key(), row, entry.ballot(), entry.value()));
+                    } catch (SQLException stillDamaged) {
+                        return Optional.<RegisterRow>empty();
+                    }
+                })
                 .flatMap(restored -> restored);
     }
 
     /** Whether the register was damaged. Its digest must be counted again. */
     boolean removeDamaged(RegisterKey key) {
-        return sql.first(BY_KEY, RegisterTable::replacement, key.bucket(), key.shard(), key.key())
-                        .flatMap(damaged -> damaged)
-                        .isPresent()
-                && sql.update(REMOVE, key.bucket(), key.shard(), key.key()) == 1;
-    }
-
-    /** Empty if the row is sound, or if nobody knows what it has promised. */
-    private static Optional<RegisterRow> replacement(SqlRow row) throws SQLException {
-        try {
-            fromRow(row);
-            return Optional.empty();
-        } catch (SQLException damaged) {
-            OptionalLong highest = RegisterChecksum.highestTime(row.bytes(CHECKSUM));
-            if (highest.isEmpty()) {
-                return Optional.empty();
-            }
-            Ballot above = new Ballot(highest.getAsLong() + 1, Ballot.ZERO.node());
-            return Optional.of(new RegisterRow(key(row), above, Ballot.ZERO, new byte[0], new byte[0]));
+        boolean damaged = byKey(key, this::check).flatMap(Check::replacement).isPresent();
+        if (damaged) {
+            delete(key, byKey(key, row -> row.span(SPAN)).orElseThrow());
         }
+        return damaged;
     }
 
-    private static RegisterKey key(SqlRow row) throws SQLException {
-        return new RegisterKey(row.text(1), row.int32(2), row.text(3));
+    RegisterRow fromRow(SqlRow row) throws SQLException {
+        return stored(row.register(1), row).row();
     }
 
-    static RegisterRow fromRow(SqlRow row) throws SQLException {
-        RegisterRow register =
-                new RegisterRow(key(row), row.ballot(4), row.ballot(6), row.bytes(8), row.bytes(9), row.int32(10) == 1);
+    private Stored stored(RegisterKey key, SqlRow row) throws SQLException {
+        LogSpan span = row.span(SPAN);
+        byte[] inRow = row.bytes(VALUE);
+        byte[] value =
+                inRow.length > 0 || span.isNone() ? inRow : values.read(span).value();
+        return new Stored(checked(key, row, row.ballot(6), value), span, true);
+    }
+
+    private static RegisterRow checked(RegisterKey key, SqlRow row, Ballot accepted, byte[] value) throws SQLException {
+        RegisterRow register = new RegisterRow(key, row.ballot(4), accepted, value, row.bytes(9), row.int32(10));
         if (!RegisterChecksum.fits(row.bytes(CHECKSUM), register)) {
-            throw new SQLException("meta.db is damaged: the row of "
-                    + register.key().bucket() + "/" + register.key().key() + " does not match its checksum");
+            throw damaged(key);
         }
         return register;
+    }
+
+    static SQLException damaged(RegisterKey key) {
+        return new SQLException(
+                "meta.db is damaged: the row of " + key.bucket() + "/" + key.key() + " does not match its checksum");
     }
 }

@@ -16,8 +16,10 @@ import java.util.List;
  * chunk_refs         which upload needs which chunk, whether its bytes are here or not: a set, never a counter;
  *                    since = when the state was recorded
  * files              the registers; key sorts by its UTF-8 bytes (SQLite compares TEXT with memcmp);
- *                    value and memory are opaque here, empty for none; live = 1 if a listing shows it;
+ *                    value and memory are opaque here; a long value is only at log_position, see {@link LogSpan};
+ *                    listed_bytes = 0 if no listing shows it; listed is drawn at {@link RegisterListing};
  *                    checksum is drawn at {@link RegisterChecksum}
+ * log_segments       how much of each segment of the commit log is still needed
  * files_aside        registers kept from an ownership that has ended, for operators only
  * peers              members of earlier runs; last_seen = when the row was written
  * replication_queue  tasks for other nodes
@@ -236,6 +238,47 @@ final class Schema {
             CREATE INDEX chunks_unreferenced ON chunks(id, size, state, unreferenced_since)
             WHERE unreferenced_since > 0 AND state <> 'TRASH'""");
 
+    /**
+     * Lets rows point into the {@link CommitLog}. Registers get a row id: new rows then share pages, and so do their entries in
+     * {@code files_cell}. The start goes on to move the values, see {@link MetadataDatabase#UNCONVERTED}.
+     */
+    private static final List<String> COMMIT_LOG = List.of(
+            "DROP INDEX files_live",
+            "DROP INDEX files_not_live",
+            "DROP INDEX files_cell",
+            "ALTER TABLE files RENAME TO files_before",
+            """
+            CREATE TABLE files(
+                id INTEGER PRIMARY KEY,
+                bucket TEXT NOT NULL,
+                shard INTEGER NOT NULL,
+                key TEXT NOT NULL,
+                promised_time INTEGER NOT NULL,
+                promised_node BLOB NOT NULL,
+                accepted_time INTEGER NOT NULL,
+                accepted_node BLOB NOT NULL,
+                cell INTEGER NOT NULL,
+                log_position INTEGER NOT NULL,
+                log_bytes INTEGER NOT NULL,
+                listed_bytes INTEGER NOT NULL,
+                listed BLOB NOT NULL,
+                checksum BLOB,
+                memory BLOB NOT NULL,
+                value BLOB NOT NULL
+            )""",
+            "CREATE UNIQUE INDEX files_key ON files(bucket, shard, key)",
+            "CREATE INDEX files_live ON files(bucket, key, shard, listed_bytes, listed) WHERE listed_bytes > 0",
+            "CREATE INDEX files_not_live ON files(bucket, shard, key) WHERE listed_bytes = 0",
+            "CREATE INDEX files_cell ON files(cell) WHERE cell >= 0",
+            """
+            INSERT INTO files SELECT NULL, bucket, shard, key, promised_time, promised_node, accepted_time, accepted_node,
+                cell, 0, 0, (live = 1) * length(value), x'', checksum, memory, value FROM files_before""",
+            "DROP TABLE files_before",
+            "ALTER TABLE intents ADD COLUMN log_position INTEGER NOT NULL DEFAULT 0",
+            "ALTER TABLE intents ADD COLUMN log_bytes INTEGER NOT NULL DEFAULT 0",
+            "CREATE TABLE log_segments(number INTEGER PRIMARY KEY, live_bytes INTEGER NOT NULL)",
+            "INSERT INTO settings SELECT 'unconverted', x'0000000000000001' WHERE EXISTS (SELECT 1 FROM files)");
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -251,9 +294,14 @@ final class Schema {
             PENDING_CHECKSUMS,
             NO_UPLOADS,
             CHUNK_TOTALS,
-            COLLECTION);
+            COLLECTION,
+            COMMIT_LOG);
 
     private Schema() {}
+
+    static int version() {
+        return STEPS.size();
+    }
 
     /** Runs the missing steps in one transaction. */
     static void bringUpToDate(SqlConnection sql) throws IOException, SQLException {

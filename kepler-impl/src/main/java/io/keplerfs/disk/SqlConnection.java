@@ -17,6 +17,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteConnection;
 
 /**
@@ -30,13 +31,21 @@ import org.sqlite.SQLiteConnection;
  * ids of nodes, versions   BLOB, 16 bytes, big-endian
  * ids of chunks            BLOB, 32 bytes
  * </pre>
+ *
+ * <p>On the {@link WriteConnection}, {@link #update} puts each statement that changes a row into the commit log. A replay runs it
+ * again. So its effect must depend on the tables and its values alone, and no other method may change rows.
  */
 final class SqlConnection implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SqlConnection.class);
 
+    /** SQLite reports its progress after so many steps of its virtual machine. */
+    private static final int STEPS_PER_REPORT = 1_000;
+
     private final Connection connection;
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
     private @Nullable SQLException failure;
+    private @Nullable LogBatch batch;
+    private long stepsLeft = Long.MAX_VALUE;
 
     SqlConnection(Connection connection) {
         this.connection = connection;
@@ -58,18 +67,79 @@ final class SqlConnection implements AutoCloseable {
         }
     }
 
+    /** Changes a setting of the connection. Many take effect while they are prepared, so the statement is not kept. */
+    void pragma(String setting) throws SQLException {
+        run("PRAGMA " + setting);
+        discard("PRAGMA " + setting);
+    }
+
+    void rollBack() {
+        failure = null;
+        try {
+            run("ROLLBACK");
+        } catch (SQLException noTransaction) {
+            // After some errors SQLite has rolled back by itself. The next BEGIN finds real trouble.
+            log.trace("rollback", noTransaction);
+        }
+    }
+
+    /** Makes this the connection of the writer: it logs its changes, and {@link #within} works. */
+    void logTo(LogBatch target) throws SQLException {
+        batch = target;
+        ProgressHandler.setHandler(connection, STEPS_PER_REPORT, new ProgressHandler() {
+            @Override
+            protected int progress() {
+                stepsLeft -= STEPS_PER_REPORT;
+                return stepsLeft < 0 ? 1 : 0;
+            }
+        });
+    }
+
+    @FunctionalInterface
+    interface Work<T> {
+        T run() throws SQLException;
+    }
+
+    /** Interrupts the queries when they have taken so many steps together. The open transaction goes on. */
+    <T> T within(long steps, Work<T> queries) throws SQLException {
+        stepsLeft = steps;
+        try {
+            return queries.run();
+        } finally {
+            stepsLeft = Long.MAX_VALUE;
+        }
+    }
+
+    Optional<LogBatch> batch() {
+        return Optional.ofNullable(batch);
+    }
+
+    /** Adds an entry to the commit log, if this connection has one. */
+    LogSpan log(LogEntry entry) {
+        return batch == null ? LogSpan.NONE : batch.add(entry);
+    }
+
     /** @return number of changed rows */
     int update(String statement, Object... values) {
+        List<Object> columns = columns(values);
+        int rows = updateUnlogged(statement, columns);
+        if (rows > 0 && batch != null) {
+            batch.addStatement(statement, columns, rows);
+        }
+        return rows;
+    }
+
+    /** For changes that follow from what the log has already. The values are numbers, strings and byte arrays. */
+    int updateUnlogged(String statement, List<Object> columns) {
         try {
-            PreparedStatement bound = bind(statement, values);
-            return bound.executeUpdate();
+            return bind(statement, columns).executeUpdate();
         } catch (SQLException failed) {
             throw remember(statement, failed);
         }
     }
 
     <T> List<T> list(String query, RowMapper<T> mapper, Object... values) {
-        try (ResultSet results = bind(query, values).executeQuery()) {
+        try (ResultSet results = bind(query, columns(values)).executeQuery()) {
             SqlRow row = new SqlRow(results);
             List<T> list = new ArrayList<>();
             while (results.next()) {
@@ -91,10 +161,13 @@ final class SqlConnection implements AutoCloseable {
         return first(query, row -> row.int64(1), values).orElse(0L);
     }
 
-    /** The failure since the last {@link #forgetFailure}, even if the caller caught it. Until then every statement fails. */
-    @Nullable
-    SQLException failure() {
-        return failure;
+    /** Throws and forgets the last failure, even if the caller caught it. Until it is forgotten every statement fails. */
+    void throwFailure() throws SQLException {
+        SQLException failed = failure;
+        failure = null;
+        if (failed != null) {
+            throw failed;
+        }
     }
 
     void forgetFailure() {
@@ -122,42 +195,55 @@ final class SqlConnection implements AutoCloseable {
     private PreparedStatement prepare(String statement) throws SQLException {
         PreparedStatement known = prepared.get(statement);
         if (known == null) {
+            if (statement.contains("RETURNING")) {
+                throw new IllegalArgumentException("the commit log would miss the changes of " + statement);
+            }
             known = connection.prepareStatement(statement);
             prepared.put(statement, known);
         }
         return known;
     }
 
-    private PreparedStatement bind(String statement, Object... values) throws SQLException {
+    private PreparedStatement bind(String statement, List<Object> columns) throws SQLException {
         if (failure != null) {
             // SQLite may have ended the transaction. This statement would then be committed by itself.
             throw failure;
         }
         PreparedStatement bound = prepare(statement);
-        for (int i = 0; i < values.length; i++) {
-            bind(bound, i + 1, values[i]);
+        for (int i = 0; i < columns.size(); i++) {
+            Object column = columns.get(i);
+            if (column instanceof Number number) {
+                bound.setLong(i + 1, number.longValue());
+            } else if (column instanceof String text) {
+                bound.setString(i + 1, text);
+            } else {
+                bound.setBytes(i + 1, (byte[]) column);
+            }
         }
         return bound;
     }
 
-    private static void bind(PreparedStatement statement, int at, Object value) throws SQLException {
-        if (value instanceof Number number) {
-            statement.setLong(at, number.longValue());
-        } else if (value instanceof String text) {
-            statement.setString(at, text);
-        } else if (value instanceof byte[] bytes) {
-            statement.setBytes(at, bytes);
-        } else if (value instanceof ChunkId chunk) {
-            statement.setBytes(at, chunk.bytes());
-        } else if (value instanceof NodeId node) {
-            statement.setBytes(at, bytes(node.uuid()));
-        } else if (value instanceof VersionId version) {
-            statement.setBytes(at, bytes(version.uuid()));
-        } else if (value instanceof Enum<?> constant) {
-            statement.setString(at, constant.name());
-        } else {
-            throw new IllegalArgumentException("no column type for " + value.getClass());
+    private static List<Object> columns(Object... values) {
+        List<Object> columns = new ArrayList<>(values.length);
+        for (Object value : values) {
+            columns.add(column(value));
         }
+        return columns;
+    }
+
+    private static Object column(Object value) {
+        if (value instanceof Number || value instanceof String || value instanceof byte[]) {
+            return value;
+        } else if (value instanceof ChunkId chunk) {
+            return chunk.bytes();
+        } else if (value instanceof NodeId node) {
+            return bytes(node.uuid());
+        } else if (value instanceof VersionId version) {
+            return bytes(version.uuid());
+        } else if (value instanceof Enum<?> constant) {
+            return constant.name();
+        }
+        throw new IllegalArgumentException("no column type for " + value.getClass());
     }
 
     private static byte[] bytes(UUID id) {

@@ -1,6 +1,7 @@
 package io.keplerfs.disk;
 
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -48,6 +49,16 @@ record SqlRow(ResultSet results) {
 
     VersionId version(int column) throws SQLException {
         return new VersionId(uuid(column));
+    }
+
+    /** Reads three columns: bucket, shard and key. */
+    RegisterKey register(int column) throws SQLException {
+        return new RegisterKey(text(column), int32(column + 1), text(column + 2));
+    }
+
+    /** Reads two columns, the position and then the length. */
+    LogSpan span(int column) throws SQLException {
+        return new LogSpan(int64(column), int32(column + 1));
     }
 
     /** Reads two columns, the time and then the node. */

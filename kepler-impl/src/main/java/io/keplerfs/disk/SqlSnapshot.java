@@ -19,42 +19,73 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the tables as one SQLite transaction sees them. Valid until that transaction ends. */
 class SqlSnapshot implements Store.Snapshot {
     private final Tables tables;
+
+    /** Keys of registers and names of settings with changes that may not be durable yet. */
+    final Set<Object> unsynced;
+
+    private boolean mayHaveSeenUnsynced;
     private boolean ended;
 
-    SqlSnapshot(Tables tables) {
+    SqlSnapshot(Tables tables, Set<Object> unsynced) {
         this.tables = tables;
+        this.unsynced = unsynced;
+    }
+
+    /**
+     * Runs the caller's function and ends the snapshot.
+     *
+     * @throws SQLException if a statement has failed, even if the function caught that
+     */
+    final <T> T run(Supplier<T> function) throws SQLException {
+        try {
+            T result = function.get();
+            tables.sql().throwFailure();
+            return result;
+        } catch (RuntimeException | Error thrown) {
+            tables.sql().throwFailure();
+            throw thrown;
+        } finally {
+            ended = true;
+        }
+    }
+
+    final Tables tables() {
+        return tables(true);
     }
 
     /** All access to tables goes through here, because the connection soon serves another caller. */
-    final Tables tables() {
+    private Tables tables(boolean maySeeUnsynced) {
         if (ended) {
             throw new IllegalStateException("a snapshot is valid only inside the function it was given to");
         }
+        mayHaveSeenUnsynced |= maySeeUnsynced;
         return tables;
     }
 
-    final void end() {
-        ended = true;
+    final boolean mayHaveSeenUnsynced() {
+        return mayHaveSeenUnsynced;
     }
 
     @Override
     public RegisterRow register(RegisterKey key) {
-        return tables().registers().find(key);
+        return tables(unsynced.contains(key)).registers().find(key).row();
     }
 
     @Override
     public final List<RegisterRow> registers(RegisterRange range) {
-        return RegisterListing.of(tables().registers().sql(), range);
+        return RegisterListing.of(tables().registers(), range);
     }
 
     @Override
@@ -184,7 +215,7 @@ class SqlSnapshot implements Store.Snapshot {
 
     @Override
     public final List<PendingWriteRow> pendingWrites(RegisterKey key) {
-        return tables().pendingWrites().of(key);
+        return tables(unsynced.contains(key)).pendingWrites().of(key);
     }
 
     @Override
@@ -219,6 +250,6 @@ class SqlSnapshot implements Store.Snapshot {
 
     @Override
     public final Optional<byte[]> setting(String name) {
-        return tables().settings().find(name);
+        return tables(unsynced.contains(name)).settings().find(name);
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.MemberInfo;
@@ -14,7 +13,6 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,102 +20,61 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs one caller's transaction inside the SQLite transaction of its group. A savepoint before its first change lets it be
- * undone alone. That was measured at 3 to 5 µs, a sixth of the cost of writing a row. Running the group's other functions again
- * instead would cost nothing, but then a function could run twice.
- */
+/** Runs one caller's transaction inside the open transaction of the {@link WriteConnection}. */
 final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
-    /** More registers than a caller's transaction changes. A change of ownership may change every row. */
-    private static final int MAX_REMEMBERED = 10_000;
+    private static final int MAX_REMEMBERED = 16;
 
     private final long nowMillis;
-    private final JournalBatch journal;
-    private final int journalMark;
-    private @Nullable RegisterRow lastRead;
-    private boolean changed;
-    /** Accepted ballots that this transaction has read or written. Most callers read a register before they write it. */
-    private final Map<RegisterKey, Ballot> accepted = new HashMap<>();
+    private boolean hasWritten;
 
-    SqlTransaction(Tables tables, long nowMillis, JournalBatch journal) {
-        super(tables);
+    /** The registers that were read last. Most callers read a register before they write it. */
+    private final Map<RegisterKey, RegisterTable.Stored> remembered = new HashMap<>();
+
+    SqlTransaction(Tables tables, long nowMillis, Set<Object> unsynced) {
+        super(tables, unsynced);
         this.nowMillis = nowMillis;
-        this.journal = journal;
-        this.journalMark = journal.mark();
     }
 
     @Override
     public RegisterRow register(RegisterKey key) {
-        RegisterRow row = super.register(key);
-        noteAccepted(key, row.accepted());
-        lastRead = row;
-        return row;
-    }
-
-    /**
-     * Compares with the register that was read last, which is mostly the same one. A row that differs only in its promise adds
-     * no entry to the journal.
-     */
-    private boolean hasNewValue(RegisterRow row) {
-        RegisterRow before = lastRead;
-        return before == null
-                || !before.key().equals(row.key())
-                || !before.accepted().equals(row.accepted())
-                || !Arrays.equals(before.value(), row.value());
-    }
-
-    /** The tables for a change. Sets the savepoint before the first one. */
-    Tables writable() {
-        if (!changed) {
-            tables().sql().update("SAVEPOINT one");
-            changed = true;
+        if (remembered.size() == MAX_REMEMBERED) {
+            remembered.clear();
         }
+        return remembered.computeIfAbsent(key, tables().registers()::find).row();
+    }
+
+    /** The tables for a change. */
+    Tables writable() {
+        hasWritten = true;
         return tables();
     }
 
-    void keep() {
-        if (changed) {
-            tables().digests().endTransaction();
-            tables().sql().update("RELEASE one");
-        }
+    /** The tables for a change of this register, of its pending writes, or of this setting. */
+    private Tables writable(Object key) {
+        Tables tables = writable();
+        unsynced.add(key);
+        return tables;
     }
 
-    void undo() {
-        journal.rewind(journalMark);
-        if (changed) {
-            tables().digests().undoTransaction();
-            tables().sql().update("ROLLBACK TO one");
-            tables().sql().update("RELEASE one");
-        }
+    boolean hasWritten() {
+        return hasWritten;
     }
 
-    private void noteAccepted(RegisterKey key, Ballot ballot) {
-        if (accepted.size() == MAX_REMEMBERED) {
-            accepted.clear();
-        }
-        accepted.put(key, ballot);
-    }
-
-    /** The accepted ballot of a register, zero if there is no row. */
-    private Ballot accepted(RegisterKey key) {
-        Ballot known = accepted.get(key);
-        return known != null ? known : register(key).accepted();
+    /** The register as it is before a change. */
+    private RegisterTable.Stored before(RegisterKey key) {
+        RegisterTable.Stored known = remembered.remove(key);
+        return known != null ? known : tables().registers().find(key);
     }
 
     @Override
     public void putRegister(RegisterRow row) {
-        Ballot before = accepted(row.key());
-        writable().registers().put(row, before);
-        journal.put(row, hasNewValue(row));
-        noteAccepted(row.key(), row.accepted());
-        lastRead = null;
+        writable(row.key()).registers().put(row, before(row.key()));
     }
 
     /** See {@link Store#replaceDamaged}. */
     boolean replaceDamaged(RegisterRow row) {
         boolean damaged = writable().registers().removeDamaged(row.key());
         if (damaged) {
-            noteAccepted(row.key(), Ballot.ZERO);
             putRegister(row);
             recountDigests(DigestCell.of(row.key()));
         }
@@ -125,22 +82,13 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
     }
 
     /** Gives a damaged register its value back. False if this is not the value it had. */
-    boolean restoreDamaged(JournalEntry.Accepted entry) {
+    boolean restoreDamaged(LogEntry.Accepted entry) {
         return tables().registers().restored(entry).filter(this::replaceDamaged).isPresent();
     }
 
     @Override
     public void removeRegister(RegisterKey key) {
-        noteRemoval(key, writable().registers().remove(key, accepted(key)));
-    }
-
-    /** Adds an entry to the journal only if there was a row. An entry would make the group number itself and write more. */
-    private void noteRemoval(RegisterKey key, boolean removed) {
-        if (removed) {
-            journal.remove(key);
-        }
-        noteAccepted(key, Ballot.ZERO);
-        lastRead = null;
+        writable(key).registers().remove(before(key));
     }
 
     @Override
@@ -151,7 +99,7 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public void setAsideRegister(RegisterKey key) {
-        noteRemoval(key, writable().registers().setAside(key, accepted(key)));
+        writable(key).registers().setAside(before(key));
     }
 
     @Override
@@ -201,15 +149,12 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public void putPendingWrite(PendingWriteRow write) {
-        writable().pendingWrites().put(write);
-        journal.fastWrite(write);
+        writable(write.key()).pendingWrites().put(write);
     }
 
     @Override
     public void removePendingWrite(RegisterKey key, VersionId id) {
-        if (writable().pendingWrites().remove(key, id)) {
-            journal.delivered(key, id);
-        }
+        writable(key).pendingWrites().remove(key, id);
     }
 
     @Override
@@ -224,6 +169,6 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public void putSetting(String name, byte[] value) {
-        writable().settings().put(name, value);
+        writable(name).settings().put(name, value);
     }
 }

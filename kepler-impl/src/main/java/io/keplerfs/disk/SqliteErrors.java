@@ -20,6 +20,10 @@ final class SqliteErrors {
 
     private SqliteErrors() {}
 
+    static boolean isInterrupt(SQLException failed) {
+        return failed instanceof SQLiteException error && error.getResultCode() == SQLiteErrorCode.SQLITE_INTERRUPT;
+    }
+
     /** Whether the disk was full. */
     static boolean isFull(SQLException failed) {
         return failed instanceof SQLiteException error

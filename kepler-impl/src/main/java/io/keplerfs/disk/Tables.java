@@ -1,5 +1,9 @@
 package io.keplerfs.disk;
 
+import io.keplerfs.wire.WireWriter;
+import java.sql.SQLException;
+import java.util.List;
+
 /** All tables, as one connection sees them. */
 record Tables(
         SqlConnection sql,
@@ -11,18 +15,40 @@ record Tables(
         PendingWriteTable pendingWrites,
         PeerTable peers,
         SettingTable settings,
-        DigestTable digests) {
-    static Tables over(SqlConnection sql) {
+        DigestTable digests,
+        LoggedValues values) {
+    static Tables over(SqlConnection sql, OpenSegments segments) {
+        LoggedValues values = new LoggedValues(sql, segments);
         DigestTable digests = new DigestTable(sql);
         return new Tables(
                 sql,
-                new RegisterTable(sql, digests),
+                new RegisterTable(sql, digests, values),
                 new ChunkTable(sql, digests),
                 new ReferenceTable(sql, digests),
                 new QueueTable(sql),
-                new PendingWriteTable(sql),
+                new PendingWriteTable(sql, values),
                 new PeerTable(sql),
                 new SettingTable(sql),
-                digests);
+                digests,
+                values);
+    }
+
+    /** Commits the open transaction, which has all groups of the log before this position. */
+    void commitAt(long position, Disk disk) throws SQLException {
+        try {
+            digests.flush();
+            sql.updateUnlogged(
+                    SettingTable.PUT,
+                    List.of(CommitLog.POSITION, new WireWriter().int64(position).toBytes()));
+        } catch (MetadataException failed) {
+            throw failed.sqlCause();
+        }
+        disk.commit(sql);
+    }
+
+    /** Discards the open transaction, if there is one. */
+    void rollBack() {
+        digests.discard();
+        sql.rollBack();
     }
 }

@@ -7,6 +7,7 @@ import static io.keplerfs.disk.DiskFixture.readAll;
 import static io.keplerfs.disk.DiskFixture.setting;
 import static io.keplerfs.disk.DiskFixture.stored;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Digest;
@@ -21,12 +22,15 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +66,8 @@ class DamagedRowTest {
             sql.update("PRAGMA ignore_check_constraints = OFF");
             return true;
         }));
+        // Real damage is in the file, and no replay repeats it.
+        assertThatCode(store.metadata()::checkpoint).doesNotThrowAnyException();
     }
 
     private CompletableFuture<Boolean> put(String name) {
@@ -116,7 +122,13 @@ class DamagedRowTest {
     /** SQLite does not notice any of these changes, and neither does a reader of the changed column. */
     @ParameterizedTest
     @ValueSource(
-            strings = {"memory = x'04'", "live = 0", "promised_time = 2", "promised_node = accepted_node", "key = 'cau'"
+            strings = {
+                "memory = x'04'",
+                "listed_bytes = 0",
+                "listed_bytes = 3",
+                "promised_time = 2",
+                "promised_node = accepted_node",
+                "key = 'cau'"
             })
     void theScrubFindsAChangedBitInARegisterThatNobodyReads(String change) {
         Ballot promised = new Ballot(10, new NodeId(new UUID(1, 1)));
@@ -146,7 +158,7 @@ class DamagedRowTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"value = x'03'", "accepted_time = 12"})
-    void aRegisterGetsItsValueBackFromTheJournal(String change) {
+    void aRegisterGetsItsValueBackFromTheLog(String change) {
         Ballot ballot = new Ballot(8, new NodeId(new UUID(1, 2)));
         done(store.write(tables -> {
             tables.putRegister(new RegisterRow(KEY, ballot, ballot, new byte[] {2}, new byte[] {5}));
@@ -238,5 +250,36 @@ class DamagedRowTest {
 
     private List<PendingWriteRow> pendingWrites() {
         return done(store.read(tables -> tables.pendingWrites(KEY.bucket())));
+    }
+
+    private static final String LONG = LogFixture.text("long", 4_000);
+
+    @Test
+    void aLongValueIsFoundAgainIfItsPositionIsDamaged() {
+        LogFixture.put(store, LogFixture.row(1, 5, LONG));
+        damage("UPDATE files SET log_position = log_position + 64");
+        failure(store.read(tables -> tables.register(LogFixture.key(1))));
+
+        assertThat(done(store.damagedRegisters())).isEmpty();
+
+        assertThat(LogFixture.values(store)).isEqualTo(Map.of("key-1", LONG));
+    }
+
+    @Test
+    void aListingReadsNoLongValueUnlessItsOwnColumnIsDamaged() throws IOException {
+        Ballot ballot = new Ballot(8, LogFixture.NODE);
+        LogFixture.put(
+                store, new RegisterRow(KEY, ballot, ballot, LONG.getBytes(StandardCharsets.UTF_8), new byte[0], 4));
+        LogFixture.put(store, LogFixture.row(1, 5, "later"));
+        Supplier<byte[]> listed = () -> done(store.read(tables -> tables.registers("photos", 0, "", null, 9)))
+                .get(0)
+                .value();
+
+        LogFixture.flip(LogFixture.segments(root).get(0), 2_000);
+        assertThat(listed.get()).asString().isEqualTo("long");
+
+        LogFixture.flip(LogFixture.segments(root).get(0), 2_000);
+        damage("UPDATE files SET listed = zeroblob(32)");
+        assertThat(listed.get()).asString().isEqualTo("long");
     }
 }

@@ -166,6 +166,7 @@ class DigestRecountTest {
                 }
                 return true;
             }));
+            ((DiskStore) store).metadata().checkpoint();
             done(store.write(tables -> ((SqlTransaction) tables)
                     .writable()
                     .sql()

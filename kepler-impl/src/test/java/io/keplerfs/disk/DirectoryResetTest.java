@@ -81,7 +81,7 @@ class DirectoryResetTest {
             strings = {
                 "mkdir lost",
                 "rename meta.db",
-                "rename manifests",
+                "rename commitlog",
                 "rename quarantine",
                 "create node.json.tmp",
                 "force node.json.tmp",

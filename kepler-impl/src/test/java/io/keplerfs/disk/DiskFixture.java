@@ -36,12 +36,12 @@ final class DiskFixture {
         return options(directory, label, wallMillis, Thread::new);
     }
 
-    /** Options of a store whose journal does nothing by itself, so that a test sees only the checkpoints that it asks for. */
-    static DiskOptions withIdleJournal(Path directory) {
+    /** Options of a store that runs only the checkpoints and cleanings that a test asks for. */
+    static DiskOptions withoutCheckpoints(Path directory) {
         return options(directory, "node-a", () -> NOON, work -> new Thread(work) {
             @Override
             public void run() {
-                if (!getName().endsWith("store-journal")) {
+                if (!getName().endsWith("store-checkpoint")) {
                     super.run();
                 }
             }

@@ -56,8 +56,9 @@ class DurabilityTest {
                         "mkdir tmp",
                         "mkdir trash",
                         "mkdir quarantine",
-                        "mkdir manifests",
                         "force-dir ",
+                        "mkdir commitlog",
+                        "force-dir commitlog",
                         "force-dir ",
                         "rename node.json.tmp node.json",
                         "force-dir ");
@@ -131,7 +132,7 @@ class DurabilityTest {
         }));
 
         group.forEach(DiskFixture::done);
-        assertThat(disk.events()).containsExactly("commit", "commit");
+        assertThat(disk.events()).containsExactly("commit");
     }
 
     @Test
@@ -160,8 +161,8 @@ class DurabilityTest {
     }
 
     @Test
-    void sqliteForcesItsLogAtEveryCommitUnlessFsyncIsOff() throws IOException {
-        assertThat(synchronous(store)).isEqualTo(2);
+    void sqliteSyncsAtItsCheckpointsUnlessFsyncIsOff() throws IOException {
+        assertThat(synchronous(store)).isEqualTo(1);
 
         DiskOptions on = DiskFixture.options(temporary.resolve("unsafe"));
         DiskOptions off = new DiskOptions(

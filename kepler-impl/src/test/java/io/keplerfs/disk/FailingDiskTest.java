@@ -15,7 +15,6 @@ import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,8 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.sqlite.SQLiteErrorCode;
-import org.sqlite.SQLiteException;
 
 /** Tests that a failed write fails its caller, leaves nothing, and does not stop other work. */
 class FailingDiskTest {
@@ -46,7 +43,6 @@ class FailingDiskTest {
     @AfterEach
     void close() {
         disk.fail(null);
-        disk.failCommit(null);
         store.close();
     }
 
@@ -83,13 +79,13 @@ class FailingDiskTest {
     void aChunkWhoseRowCannotBeCommittedIsNotThere() {
         byte[] bytes = randomBytes(1_000, 1);
         ChunkId id = idOf(bytes);
-        disk.failCommit(new SQLException("injected"));
+        disk.fail("append");
 
         assertThat(failure(store.writeChunk(id, ByteBuffer.wrap(bytes))))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("injected");
 
-        disk.failCommit(null);
+        disk.fail(null);
         assertThat(failure(readAll(store, id, 1_000, false))).isInstanceOf(MissingChunkException.class);
         assertThat(fileOf(root, id)).doesNotExist();
         assertThat(store.usage().chunks()).isZero();
@@ -98,12 +94,12 @@ class FailingDiskTest {
     @Test
     void aFailedCommitFailsItsGroupAloneAndTheStoreGoesOn() {
         done(put("before"));
-        disk.failCommit(new SQLException("injected"));
+        disk.fail("append");
         assertThat(failure(put("lost")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("injected")
                 .hasMessageContaining(root.toString());
-        disk.failCommit(null);
+        disk.fail(null);
         done(put("after"));
 
         assertThat(setting("before")).isPresent();
@@ -115,11 +111,11 @@ class FailingDiskTest {
     @Test
     void afterAnIoErrorNothingIsAcknowledged() throws IOException {
         done(put("before"));
-        disk.failCommit(new SQLiteException("[SQLITE_IOERR_FSYNC]", SQLiteErrorCode.SQLITE_IOERR_FSYNC));
+        disk.fail("commit");
         failure(put("doubtful"));
-        disk.failCommit(null);
+        disk.fail(null);
 
-        assertThat(store.failed()).hasValueSatisfying(why -> assertThat(why).contains("SQLITE_IOERR_FSYNC"));
+        assertThat(store.failed()).hasValueSatisfying(why -> assertThat(why).contains("cannot be synced"));
         byte[] bytes = randomBytes(10, 1);
         for (CompletableFuture<?> call : List.of(
                 put("later"),
@@ -137,7 +133,7 @@ class FailingDiskTest {
     }
 
     @Test
-    void whenSqliteFindsTheDiskFullTheGroupFailsAndLaterOnesMaySucceed() {
+    void whenSqliteFindsTheDiskFullOnlyThatTransactionFails() {
         SqlConnection[] writer = new SqlConnection[1];
         done(store.write(transaction -> {
             writer[0] = ((SqlTransaction) transaction).tables().sql();
@@ -160,10 +156,12 @@ class FailingDiskTest {
             return true;
         }));
 
-        for (CompletableFuture<?> failed : group) {
-            assertThat(failure(failed)).isInstanceOf(IOException.class).hasMessageContaining("SQLITE_FULL");
-        }
-        assertThat(setting("neighbour")).isEmpty();
+        assertThat(failure(group.remove(1)))
+                .isInstanceOf(DiskFullException.class)
+                .hasMessageContaining("SQLITE_FULL");
+        group.forEach(DiskFixture::done);
+        assertThat(setting("neighbour")).isPresent();
+        assertThat(setting("behind")).isPresent();
         assertThat(setting("large")).isEmpty();
         assertThat(setting("despite")).isEmpty();
         assertThat(store.failed()).isEmpty();

@@ -37,7 +37,7 @@ class HugeUploadTest {
     }
 
     private void othersWaitLessThanASecond(int chunks) throws Exception {
-        try (DiskStore store = DiskStore.open(DiskFixture.withIdleJournal(root))) {
+        try (DiskStore store = DiskStore.open(DiskFixture.withoutCheckpoints(root))) {
             done(store.write(tables -> {
                 fill(((SqlTransaction) tables).writable().sql(), chunks);
                 return true;

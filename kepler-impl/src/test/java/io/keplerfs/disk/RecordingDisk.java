@@ -1,14 +1,19 @@
 package io.keplerfs.disk;
 
+import io.keplerfs.cli.console.Output;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +23,8 @@ final class RecordingDisk implements Disk {
     private volatile String reason = "injected";
     private final FileDisk real = new FileDisk(false);
     private final Path root;
+    private final Map<Path, Long> syncedBytes = new ConcurrentHashMap<>();
+    private volatile Consumer<String> beforeEachStep = event -> {};
     private final List<String> events = new CopyOnWriteArrayList<>();
     private volatile @Nullable String failing;
     private volatile @Nullable SQLException failingCommit;
@@ -44,6 +51,17 @@ final class RecordingDisk implements Disk {
         failing = operation;
     }
 
+    /** Runs before each operation, also before those that {@link #events} leaves out. */
+    void beforeEachStep(Consumer<String> step) {
+        beforeEachStep = step;
+    }
+
+    /** How much of a segment of the commit log is durable. */
+    long syncedBytes(Path segment) {
+        return syncedBytes.getOrDefault(segment, 0L);
+    }
+
+    /** Makes the commits of SQLite fail. The event "commit" is the fdatasync of the commit log. */
     void failCommit(@Nullable SQLException with) {
         failingCommit = with;
     }
@@ -77,8 +95,16 @@ final class RecordingDisk implements Disk {
     }
 
     private void happens(String event) throws IOException {
-        await();
-        events.add(event);
+        // That thread works at times that a test does not control.
+        if (!Thread.currentThread().getName().endsWith("store-checkpoint")) {
+            await();
+            events.add(event);
+            mayFail(event);
+        }
+    }
+
+    private void mayFail(String event) throws IOException {
+        beforeEachStep.accept(event);
         String prefix = failing;
         if (prefix != null && event.startsWith(prefix)) {
             throw new IOException(reason + ": " + event);
@@ -124,6 +150,32 @@ final class RecordingDisk implements Disk {
     }
 
     @Override
+    public Output append(Path file, long length) throws IOException {
+        mayFail("open-segment");
+        Output out = real.append(file, length);
+        syncedBytes.put(file, length);
+        return new Output() {
+            @Override
+            public void write(ByteBuffer bytes) throws IOException {
+                // A write that fails may have written everything.
+                out.write(bytes);
+                mayFail("append");
+            }
+
+            @Override
+            public void force() throws IOException {
+                happens("commit");
+                syncedBytes.put(file, Files.size(file));
+            }
+
+            @Override
+            public void close() throws IOException {
+                out.close();
+            }
+        };
+    }
+
+    @Override
     public FileChannel open(Path file) throws IOException {
         if (unreadable.test(file)) {
             throw new IOException("Input/output error");
@@ -151,8 +203,7 @@ final class RecordingDisk implements Disk {
 
     @Override
     public void commit(SqlConnection metadata) throws SQLException {
-        await();
-        events.add("commit");
+        beforeEachStep.accept("sqlite");
         SQLException failure = failingCommit;
         if (failure != null) {
             throw failure;

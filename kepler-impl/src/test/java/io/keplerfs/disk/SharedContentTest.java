@@ -51,7 +51,7 @@ class SharedContentTest {
         connection = JDBC.createConnection("jdbc:sqlite:" + root.resolve("meta.db"), new Properties());
         sql = new SqlConnection(connection);
         Schema.bringUpToDate(sql);
-        tables = Tables.over(sql);
+        tables = Tables.over(sql, new OpenSegments(root));
         sql.run("BEGIN");
         tables.chunks().putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON);
         sql.update(

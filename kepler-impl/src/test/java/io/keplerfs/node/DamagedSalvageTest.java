@@ -7,12 +7,14 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,6 +52,7 @@ class DamagedSalvageTest {
             for (Map.Entry<String, String> file : expected.entrySet()) {
                 bucket.put(file.getKey(), file.getValue().getBytes(UTF_8));
             }
+            NodeAdmin.of(node).backup(home.resolve("backup.db"));
         }
     }
 
@@ -63,12 +66,18 @@ class DamagedSalvageTest {
         return copy;
     }
 
-    private static void forgetJournal(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory.resolve("manifests"))) {
+    /** Leaves only a database with all values: the backup. */
+    private void forgetLog(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory.resolve("commitlog"))) {
             for (Path file : files.toList()) {
                 Files.delete(file);
             }
         }
+        useBackup(directory);
+    }
+
+    private void useBackup(Path directory) throws IOException {
+        Files.copy(home.resolve("backup.db"), directory.resolve("meta.db"), StandardCopyOption.REPLACE_EXISTING);
     }
 
     private static int pages(Path directory) throws IOException {
@@ -98,18 +107,20 @@ class DamagedSalvageTest {
     }
 
     @Test
-    void aDamagedDatabaseCostsNoFileIfTheJournalOrAnotherDatabaseIsComplete() throws IOException {
-        Path journalled = copyOf(whole, "journalled");
+    void aDamagedDatabaseCostsNoFileIfTheLogOrAnotherDatabaseIsComplete() throws IOException {
+        Path logged = copyOf(whole, "logged");
         Path bare = copyOf(whole, "bare");
         Path other = copyOf(whole, "other");
-        forgetJournal(bare);
-        forgetJournal(other);
+        forgetLog(bare);
+        forgetLog(other);
         for (int page = pages(whole) / 4; page < pages(whole); page++) {
-            overwrite(journalled, page);
+            overwrite(logged, page);
+        }
+        for (int page = pages(bare) / 4; page < pages(bare); page++) {
             overwrite(bare, page);
         }
 
-        try (Salvage salvage = Salvage.open(List.of(journalled))) {
+        try (Salvage salvage = Salvage.open(List.of(logged))) {
             assertThat(read(salvage)).isEqualTo(expected);
             assertThat(salvage.summary().unreadable()).isEmpty();
             assertThat(salvage.summary().sources().get(0).notes()).isNotEmpty();
@@ -122,7 +133,7 @@ class DamagedSalvageTest {
 
     @Test
     void ifOnePageIsDamagedTheRestIsRead() throws IOException {
-        forgetJournal(whole);
+        forgetLog(whole);
         int pages = pages(whole);
         for (int page = 1; page < pages; page += 3) {
             Path damaged = copyOf(whole, "damaged-" + page);
@@ -142,7 +153,8 @@ class DamagedSalvageTest {
     }
 
     @Test
-    void theJournalHelpsWhereABitHasChangedInTheDatabase() throws IOException {
+    void theLogHelpsWhereABitHasChangedInTheDatabase() throws IOException {
+        useBackup(whole);
         Path database = whole.resolve("meta.db");
         byte[] bytes = Files.readAllBytes(database);
         byte[] mark = "<content 7>".getBytes(UTF_8);
@@ -163,7 +175,7 @@ class DamagedSalvageTest {
 
     @Test
     void damageDuringARestoreIsReportedAndTheOtherFilesAreRestored() throws IOException {
-        forgetJournal(whole);
+        forgetLog(whole);
         KeplerOptions options = KeplerOptions.local("fresh", home.resolve("fresh"))
                 .httpPort(KeplerOptions.NO_HTTP)
                 .build();

@@ -205,7 +205,10 @@ class ScrubIT {
     /** Changes one bit of the content of a small file. SQLite does not notice. */
     private static byte[] changeABitOf(String key, Statement sql) throws SQLException {
         sql.execute("PRAGMA busy_timeout = 10000");
-        byte[] value = valueOf(key, sql);
+        // Other connections see a row some seconds after its write.
+        byte[] value = await().atMost(DiskCluster.PATIENCE)
+                .ignoreExceptionsInstanceOf(AssertionError.class)
+                .until(() -> valueOf(key, sql), found -> found.length > 0);
         byte[] damaged = value.clone();
         damaged[value.length - 1] ^= 8;
         assertThat(sql.executeUpdate("UPDATE files SET value = x'"
@@ -247,7 +250,7 @@ class ScrubIT {
 
     /** Reads fail until then, and return no wrong byte. */
     @Test
-    void withoutAnotherOwnerADamagedRegisterComesBackFromTheJournal() throws Exception {
+    void withoutAnotherOwnerADamagedRegisterComesBackFromTheLog() throws Exception {
         try (DiskCluster alone =
                 new DiskCluster(directories(1), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
             alone.bucket(0).put("note", new byte[] {7});

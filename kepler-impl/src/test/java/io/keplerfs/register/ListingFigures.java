@@ -97,15 +97,15 @@ class ListingFigures {
             for (String name : List.of("node.json", "meta.db")) {
                 Files.copy(directory.resolve("node-1").resolve(name), target.resolve(name), REPLACE_EXISTING);
             }
-            copyJournal(directory.resolve("node-1/manifests"), target.resolve("manifests"));
+            copyLog(directory.resolve("node-1/commitlog"), target.resolve("commitlog"));
             for (String name : List.of("chunks", "tmp", "trash", "quarantine")) {
                 Files.createDirectories(target.resolve(name));
             }
         }
     }
 
-    /** Copies without the files of an earlier copy, which a checkpoint may have replaced. */
-    private static void copyJournal(Path from, Path to) throws IOException {
+    /** Copies without the files of an earlier copy, which the cleaner may have deleted. */
+    private static void copyLog(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         try (Stream<Path> old = Files.list(to)) {
             for (Path file : old.toList()) {
