@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,13 +42,10 @@ final class ChunkFiles {
     /** Most bytes in memory of a read that checks more than its caller wants. */
     private static final int WINDOW_BYTES = 1 << 20;
 
-    /** With chunks of the default size, these reads are 16 GiB: a large page cache. */
-    private static final int RECENT_READS = 4096;
-
     private final DataDirectory directory;
     private final Disk disk;
     private final ChunkFolders folders;
-    private final AtomicLongArray recentReads = new AtomicLongArray(RECENT_READS);
+    private final RecentReads recentReads = new RecentReads();
 
     ChunkFiles(DataDirectory directory, Disk disk) throws IOException {
         this.directory = directory;
@@ -129,12 +125,6 @@ final class ChunkFiles {
         }
     }
 
-    /** Notes a read, and returns whether the same one came a short while ago. Only such bytes are worth a place in the page cache. */
-    private boolean isRepeated(ChunkId id, int start) {
-        long read = id.prefix() + start / PIECE_BYTES;
-        return recentReads.getAndSet(Math.floorMod(read, RECENT_READS), read) == read;
-    }
-
     /** Reads and checks the whole pieces from {@code start} up to {@code end}. */
     private final class PieceReader {
         private final FileChannel channel;
@@ -155,7 +145,8 @@ final class ChunkFiles {
         void read(int offset, ByteBuffer into) throws IOException {
             // A caller that wants no bytes checks the disk, so the page cache must not answer.
             boolean cached = end - start < DirectIo.MIN_BYTES
-                    || (into.hasRemaining() && isRepeated(chunk.row().id(), start));
+                    || (into.hasRemaining()
+                            && recentReads.noteAndIsPopular(chunk.row().id(), start));
             if (into.remaining() == end - start) {
                 fill(into.slice(), start, cached);
                 return;

@@ -3,7 +3,7 @@
  *
  * <pre>
  * DiskStore → Chunks → ChunkLocks, Trash
- *                    → ChunkFiles → ChunkFolders, DirectIo, Disk (every step of a durable write)
+ *                    → ChunkFiles → ChunkFolders, RecentReads, DirectIo, Disk (every step of a durable write)
  *                    → DamagedRows (removes rows that cannot be read)
  *                    → MetadataDatabase
  *           → MetadataDatabase → GroupCommit (the only writer) → SqlTransaction → Tables → SqlConnection

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,5 +80,14 @@ class DirectIoTest {
 
         assertThat(Files.readAllBytes(moved)).isEqualTo(bytes);
         assertThat(DirectIo.read(file, 0, pooled(bytes))).isZero();
+    }
+
+    @Test
+    void onlyTheFourthReadOfTheSameBytesUsesThePageCache() {
+        RecentReads reads = new RecentReads();
+        ChunkId id = idOf(new byte[1]);
+
+        assertThat(Stream.of(0, 0, 0, 1 << 20, 0, 0).map(offset -> reads.noteAndIsPopular(id, offset)))
+                .containsExactly(false, false, false, false, true, true);
     }
 }

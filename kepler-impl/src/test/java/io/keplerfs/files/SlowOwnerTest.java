@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Two of three owners are healthy, so nobody waits for the third. */
@@ -41,5 +44,23 @@ class SlowOwnerTest {
         for (ChunkId chunk : VirtualCluster.chunks(content)) {
             cluster.until(() -> cluster.isLive(3, chunk));
         }
+    }
+
+    /** The own disk answers after another owner has. Released buffers are spoiled, so the content shows a wrong release. */
+    @Test
+    void lateAnswersOfHedgedReadsChangeNoByte() {
+        byte[] content = content(3);
+        put("file", content);
+        NodeId slow = cluster.node(1).id();
+        Set<NodeId> asked = new HashSet<>();
+        cluster.network.courier((from, to, kind) -> {
+            if (kind == MessageKind.CHUNK_GET) {
+                asked.add(to);
+            }
+            return kind == MessageKind.CHUNK_GET && to.equals(slow) ? 450 : 0;
+        });
+
+        assertThat(cluster.get(1, "file")).isEqualTo(content);
+        assertThat(asked).hasSizeGreaterThan(1);
     }
 }
