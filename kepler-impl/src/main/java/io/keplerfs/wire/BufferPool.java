@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lends large buffers off the heap, which sockets and disks use without a copy (decision 036). Thread-safe.
@@ -31,8 +33,10 @@ public final class BufferPool {
     public static final BufferPool SHARED = new BufferPool(maxDirectBytes() / 2);
 
     private static final int MEBIBYTE = 1 << 20;
+    private static final Logger log = LoggerFactory.getLogger(BufferPool.class);
 
-    private final long limitBytes;
+    @GuardedBy("this")
+    private long limitBytes;
 
     @GuardedBy("this")
     private final List<Block> blocks = new ArrayList<>();
@@ -97,7 +101,17 @@ public final class BufferPool {
             trim(); // the free blocks are too small, so they make room
             return null;
         }
-        ByteBuffer memory = ByteBuffer.allocateDirect(size + ALIGNMENT);
+        ByteBuffer memory;
+        try {
+            memory = ByteBuffer.allocateDirect(size + ALIGNMENT);
+        } catch (OutOfMemoryError usedByApplication) {
+            limitBytes -= roomBytes; // each failed attempt costs a full garbage collection
+            log.warn(
+                    "chunk buffers beyond {} bytes are on the heap from now on: {}",
+                    limitBytes,
+                    usedByApplication.getMessage());
+            return null;
+        }
         Block block = new Block(memory, size);
         blocks.add(block);
         return lend(block, memory, length);

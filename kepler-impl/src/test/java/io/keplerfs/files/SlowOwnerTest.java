@@ -6,9 +6,9 @@ import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Two of three owners are healthy, so nobody waits for the third. */
@@ -46,21 +46,21 @@ class SlowOwnerTest {
         }
     }
 
-    /** The own disk answers after another owner has. Released buffers are spoiled, so the content shows a wrong release. */
+    /** Released buffers are spoiled, so the content shows a wrong release. */
     @Test
     void lateAnswersOfHedgedReadsChangeNoByte() {
+        VirtualCluster four = new VirtualCluster(4);
         byte[] content = content(3);
-        put("file", content);
-        NodeId slow = cluster.node(1).id();
-        Set<NodeId> asked = new HashSet<>();
-        cluster.network.courier((from, to, kind) -> {
-            if (kind == MessageKind.CHUNK_GET) {
-                asked.add(to);
-            }
-            return kind == MessageKind.CHUNK_GET && to.equals(slow) ? 450 : 0;
-        });
+        four.put(1, "file", content);
+        four.pass(Duration.ofSeconds(1));
+        List<NodeId> asked = new ArrayList<>();
+        four.network.courier(
+                (from, to, kind) -> kind == MessageKind.CHUNK_GET && !to.equals(from) && asked.add(to) ? 450 : 0);
 
-        assertThat(cluster.get(1, "file")).isEqualTo(content);
-        assertThat(asked).hasSizeGreaterThan(1);
+        assertThat(four.get(1, "file")).isEqualTo(content);
+        long elsewhere = VirtualCluster.chunks(content).stream()
+                .filter(chunk -> !four.isLive(1, chunk))
+                .count();
+        assertThat(asked).hasSizeGreaterThan((int) elsewhere);
     }
 }
