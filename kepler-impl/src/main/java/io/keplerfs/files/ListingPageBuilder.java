@@ -7,6 +7,7 @@ import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +58,7 @@ final class ListingPageBuilder {
     void add(String key, Supplier<FileInfo> file) {
         Optional<String> folded = fold.of(key);
         String name = folded.orElse(key);
-        boolean shown = name.equals(lastName)
-                || options.after()
-                        .filter(after -> RegisterKey.compareKeys(name, after) <= 0)
-                        .isPresent();
-        if (overflowed || (folded.isPresent() && shown)) {
+        if (overflowed || (folded.isPresent() && isShown(name))) {
             return;
         }
         if (files.size() + prefixes.size() == options.pageSize() || weight >= FULL_WEIGHT) {
@@ -79,13 +76,17 @@ final class ListingPageBuilder {
         }
     }
 
+    private boolean isShown(String folder) {
+        return folder.equals(lastName)
+                || RegisterKey.compareKeys(folder, options.after().orElse("")) <= 0;
+    }
+
     static int weight(FileInfo file) {
-        return file.key().length()
-                + file.metadata().entrySet().stream()
-                        .mapToInt(entry -> ENTRY_WEIGHT
-                                + entry.getKey().length()
-                                + entry.getValue().length())
-                        .sum();
+        int weight = file.key().length();
+        for (Map.Entry<String, String> pair : file.metadata().entrySet()) {
+            weight += ENTRY_WEIGHT + pair.getKey().length() + pair.getValue().length();
+        }
+        return weight;
     }
 
     /** Where the search continues after a key: behind all keys that fold into the same prefix. */

@@ -147,15 +147,15 @@ public record NodeContext(
     /** One page of the registers in a bucket, with payloads. Fails with {@link UnavailableException}. Thread-safe. */
     CompletableFuture<ListResult.Page> list(
             String bucket, int shards, String prefix, String after, String delimiter, int limit, Duration timeout) {
-        return page(timeout, () -> registers.list(bucket, shards, prefix, after, delimiter, limit, true, timeout));
+        return page(
+                timeout,
+                () -> registers.list(bucket, shards, new Fold(prefix, delimiter), after, limit, true, timeout));
     }
 
     /** As {@link #list}, but with the summaries of the payloads only. */
     CompletableFuture<ListResult.Page> listSummaries(
             String bucket, int shards, Fold fold, String after, int limit, Duration timeout) {
-        return page(
-                timeout,
-                () -> registers.list(bucket, shards, fold.prefix(), after, fold.delimiter(), limit, false, timeout));
+        return page(timeout, () -> registers.list(bucket, shards, fold, after, limit, false, timeout));
     }
 
     private CompletableFuture<ListResult.Page> page(Duration timeout, Supplier<CompletableFuture<ListResult>> listing) {

@@ -16,6 +16,7 @@ import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -48,14 +49,9 @@ public final class AcceptorServer {
 
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
-        serve(MessageKind.PREPARE);
-        serve(MessageKind.ACCEPT);
-        serve(MessageKind.QUERY);
-        serve(MessageKind.LIST);
-    }
-
-    private void serve(MessageKind kind) {
-        rpc.serve(kind, (from, head, body, responder) -> handle(from, kind, head, responder));
+        for (MessageKind kind : List.of(MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST)) {
+            rpc.serve(kind, (from, head, body, responder) -> handle(from, kind, head, responder));
+        }
     }
 
     private void handle(NodeId from, MessageKind kind, WireReader head, Transport.Responder responder) {
@@ -92,10 +88,11 @@ public final class AcceptorServer {
                             ? Acceptor.Step.none(row, noRoom())
                             : Acceptor.accept(row, accept.ballot(), accept.next(), value, accept.value()));
         } else if (request instanceof Query query) {
-            return look(request, snapshot -> Acceptor.query(snapshot.register(query.key()), query.withValue()));
+            RegisterKey key = query.key();
+            return look(request, key.bucket(), tables -> Acceptor.query(tables.register(key), query.withValue()));
         }
         ListKeys page = (ListKeys) request;
-        return look(request, snapshot -> LocalListing.page(snapshot, page));
+        return look(request, page.bucket(), snapshot -> LocalListing.page(snapshot, page));
     }
 
     /**
@@ -114,11 +111,10 @@ public final class AcceptorServer {
     }
 
     /** Refusals are written like promises, because what they report must be durable too. */
-    @SuppressWarnings("ReferenceEquality") // an acceptor returns the row itself when nothing changes
     private CompletableFuture<RegisterAnswer> change(
             RegisterRequest request, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
         return store.write(transaction -> {
-            RegisterAnswer denial = denied(transaction, request);
+            RegisterAnswer denial = denied(transaction, request, key.bucket());
             if (denial != null) {
                 return denial;
             }
@@ -147,9 +143,9 @@ public final class AcceptorServer {
     }
 
     private CompletableFuture<RegisterAnswer> look(
-            RegisterRequest request, Function<Store.Snapshot, RegisterAnswer> query) {
+            RegisterRequest request, String bucket, Function<Store.Snapshot, RegisterAnswer> query) {
         return store.read(snapshot -> {
-            RegisterAnswer denial = denied(snapshot, request);
+            RegisterAnswer denial = denied(snapshot, request, bucket);
             return denial != null ? denial : query.apply(snapshot);
         });
     }
@@ -158,9 +154,9 @@ public final class AcceptorServer {
      * Votes on a view count in any stage. But a node without a view must not vote. It may give up the cluster that it waits for,
      * and could join no other one with a vote in its store.
      */
-    private @Nullable RegisterAnswer denied(Store.Snapshot snapshot, RegisterRequest request) {
+    private @Nullable RegisterAnswer denied(Store.Snapshot snapshot, RegisterRequest request, String bucket) {
         long own = gate.stage(snapshot);
-        boolean isVote = request.bucket().equals(OwnerLookup.VIEW_BUCKET);
+        boolean isVote = bucket.equals(OwnerLookup.VIEW_BUCKET);
         if (isVote ? own > 0 : request.stage() == own) {
             return null;
         }

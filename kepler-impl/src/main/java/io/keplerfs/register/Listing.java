@@ -3,6 +3,7 @@ package io.keplerfs.register;
 import io.keplerfs.register.ListResult.Entry;
 import io.keplerfs.register.RegisterAnswer.Row;
 import io.keplerfs.register.RegisterAnswer.Rows;
+import io.keplerfs.register.RegisterRequest.ListKeys;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
@@ -15,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -134,7 +134,11 @@ final class Listing {
         private final Map<NodeId, List<Integer>> plan;
         private final Fold fold = foldsNow ? task.fold() : new Fold(task.fold().prefix(), "");
         private final Map<Integer, List<NodeId>> asked = new HashMap<>();
-        private final Map<String, KeyAnswers> keys = new TreeMap<>(RegisterKey::compareKeys);
+        private final Map<String, KeyAnswers> keys = new LinkedHashMap<>();
+
+        /** The keys up to {@link #completeUpTo}, in their order. */
+        private final List<KeyAnswers> complete = new ArrayList<>();
+
         private int waiting;
         private boolean allAnswered = true;
         private @Nullable String completeUpTo;
@@ -149,25 +153,13 @@ final class Listing {
         void ask() {
             waiting = plan.size();
             plan.forEach((node, shards) -> {
-                RegisterRequest.ListKeys page = new RegisterRequest.ListKeys(
-                        stage,
-                        task.bucket(),
-                        shards,
-                        fold.prefix(),
-                        after,
-                        fold.delimiter(),
-                        share(shards.size()),
-                        task.withPayload(),
-                        List.of());
+                ListKeys page = new ListKeys(
+                        stage, task.bucket(), shards, fold, after, share(shards.size()), task.withPayload(), List.of());
                 send(node, page, this::merge, this::askByName);
             });
         }
 
-        private void send(
-                NodeId node,
-                RegisterRequest.ListKeys page,
-                BiConsumer<NodeId, Rows> merge,
-                Runnable whenAllHaveAnswered) {
+        private void send(NodeId node, ListKeys page, BiConsumer<NodeId, Rows> merge, Runnable whenAllHaveAnswered) {
             acceptors.ask(node, page.encode(), task.deadline(), (answer, failure) -> {
                 if (answer instanceof Rows rows && !(rows.more() && rows.rows().isEmpty())) {
                     merge.accept(node, rows);
@@ -228,17 +220,16 @@ final class Listing {
             }
         }
 
-        private boolean isComplete(String key) {
-            return completeUpTo == null || RegisterKey.compareKeys(key, completeUpTo) <= 0;
-        }
-
         /** Asks owners for the keys that they have not listed but another owner has. */
         private void askByName() {
+            complete.addAll(keys.values());
+            complete.sort((a, b) -> RegisterKey.compareKeys(a.newest.key(), b.newest.key()));
+            if (completeUpTo != null) {
+                complete.subList(complete.lastIndexOf(keys.get(completeUpTo)) + 1, complete.size())
+                        .clear();
+            }
             Map<NodeId, List<Row>> questions = new LinkedHashMap<>();
-            for (KeyAnswers key : keys.values()) {
-                if (!isComplete(key.newest.key())) {
-                    break;
-                }
+            for (KeyAnswers key : complete) {
                 for (NodeId node : key.ownersToAskByName(asked.getOrDefault(key.newest.shard(), List.of()))) {
                     questions
                             .computeIfAbsent(node, unknown -> new ArrayList<>())
@@ -247,16 +238,9 @@ final class Listing {
             }
             waiting = questions.size();
             questions.forEach((node, rows) -> {
-                RegisterRequest.ListKeys page = new RegisterRequest.ListKeys(
-                        stage,
-                        task.bucket(),
-                        rows.stream().map(Row::shard).toList(),
-                        fold.prefix(),
-                        "",
-                        "",
-                        rows.size(),
-                        false,
-                        rows.stream().map(Row::key).toList());
+                List<Integer> shards = rows.stream().map(Row::shard).toList();
+                List<String> names = rows.stream().map(Row::key).toList();
+                ListKeys page = new ListKeys(stage, task.bucket(), shards, fold, "", rows.size(), false, names);
                 send(node, page, (from, answer) -> mergeNamed(answer), this::addEntries);
             });
             if (questions.isEmpty()) {
@@ -267,9 +251,8 @@ final class Listing {
         private void addEntries() {
             String shown = "";
             KeyAnswers deletedFolder = null;
-            for (KeyAnswers key : keys.values()) {
-                if (!isComplete(key.newest.key())
-                        || (deletedFolder != null && !deletedFolder.folder.equals(key.folder))) {
+            for (KeyAnswers key : complete) {
+                if (deletedFolder != null && !deletedFolder.folder.equals(key.folder)) {
                     break;
                 }
                 boolean alreadyShown = !key.folder.isEmpty() && key.folder.equals(shown);

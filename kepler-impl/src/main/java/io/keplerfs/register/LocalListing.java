@@ -32,12 +32,8 @@ final class LocalListing {
             RegisterKey key = new RegisterKey(
                     request.bucket(), request.shards().get(i), request.keys().get(i));
             RegisterRow found = snapshot.register(key);
-            rows.add(row(
-                    found,
-                    RegisterValue.decode(found.value())
-                            .withoutAncestors()
-                            .withoutPayload()
-                            .encode()));
+            RegisterValue value = RegisterValue.decode(found.value()).withoutAncestors();
+            rows.add(row(found, value.withPayload(new byte[0]).encode()));
         }
         return new Rows(false, rows);
     }
@@ -47,7 +43,7 @@ final class LocalListing {
     }
 
     private static Rows range(Store.Snapshot snapshot, RegisterRequest.ListKeys request) {
-        Fold fold = new Fold(request.prefix(), request.delimiter());
+        Fold fold = request.fold();
         int limit = Math.min(request.limit(), MAX_ROWS);
         List<Row> rows = new ArrayList<>();
         String after = request.after();

@@ -17,18 +17,16 @@ import java.util.List;
  * 4 stale      long stage of the owner, above the request's
  * 5 behind     long stage of the owner, below the request's
  * 6 unfit      text reason
- * 7 found      ballot accepted, bool voted, bool with value, then if so: bytes value
+ * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
  * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
  * </pre>
  */
 sealed interface RegisterAnswer {
-    int code();
-
-    void writeRest(WireWriter out);
+    void write(WireWriter out);
 
     default Message encode() {
-        WireWriter out = new WireWriter().u8(code());
-        writeRest(out);
+        WireWriter out = new WireWriter();
+        write(out);
         return Message.of(out.toBuffer());
     }
 
@@ -41,19 +39,12 @@ sealed interface RegisterAnswer {
             case 4 -> new Stale(in.int64());
             case 5 -> new Behind(in.int64());
             case 6 -> new Unfit(in.text());
-            case 7 -> readFound(in);
+            case 7 -> new Found(in.ballot(), in.bool(), in.bool(), in.bytes());
             case 8 -> new Rows(in.bool(), in.list(Row::read));
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
         in.end();
         return answer;
-    }
-
-    private static Found readFound(WireReader in) {
-        Ballot accepted = in.ballot();
-        boolean voted = in.bool();
-        boolean withValue = in.bool();
-        return new Found(accepted, voted, withValue, withValue ? in.bytes() : Found.NO_VALUE);
     }
 
     /** A refusal. The request changed nothing at this owner. */
@@ -73,13 +64,9 @@ sealed interface RegisterAnswer {
     record Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence)
             implements RegisterAnswer {
         @Override
-        public int code() {
-            return 1;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.ballot(accepted)
+        public void write(WireWriter out) {
+            out.u8(1)
+                    .ballot(accepted)
                     .bool(voted)
                     .bytes(value)
                     .bool(knowsWrite)
@@ -91,12 +78,9 @@ sealed interface RegisterAnswer {
     /** The owner has the value on its disk. */
     record Accepted() implements RegisterAnswer {
         @Override
-        public int code() {
-            return 2;
+        public void write(WireWriter out) {
+            out.u8(2);
         }
-
-        @Override
-        public void writeRest(WireWriter out) {}
     }
 
     /**
@@ -107,13 +91,8 @@ sealed interface RegisterAnswer {
      */
     record Refused(Ballot newer, Ballot accepted) implements Denial {
         @Override
-        public int code() {
-            return 3;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.ballot(newer).ballot(accepted);
+        public void write(WireWriter out) {
+            out.u8(3).ballot(newer).ballot(accepted);
         }
 
         @Override
@@ -125,13 +104,8 @@ sealed interface RegisterAnswer {
     /** The proposer uses an ownership stage that this owner has left. */
     record Stale(long stage) implements Denial {
         @Override
-        public int code() {
-            return 4;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.int64(stage);
+        public void write(WireWriter out) {
+            out.u8(4).int64(stage);
         }
 
         @Override
@@ -143,13 +117,8 @@ sealed interface RegisterAnswer {
     /** The proposer uses an ownership stage that this owner has not entered yet. */
     record Behind(long stage) implements Denial {
         @Override
-        public int code() {
-            return 5;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.int64(stage);
+        public void write(WireWriter out) {
+            out.u8(5).int64(stage);
         }
 
         @Override
@@ -161,13 +130,8 @@ sealed interface RegisterAnswer {
     /** The owner cannot serve the request: it is malformed, its ballot is too far ahead, or the disk is full. */
     record Unfit(String why) implements Denial {
         @Override
-        public int code() {
-            return 6;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.text(why);
+        public void write(WireWriter out) {
+            out.u8(6).text(why);
         }
     }
 
@@ -180,16 +144,8 @@ sealed interface RegisterAnswer {
         static final byte[] NO_VALUE = new byte[0];
 
         @Override
-        public int code() {
-            return 7;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.ballot(accepted).bool(voted).bool(withValue);
-            if (withValue) {
-                out.bytes(value);
-            }
+        public void write(WireWriter out) {
+            out.u8(7).ballot(accepted).bool(voted).bool(withValue).bytes(value);
         }
     }
 
@@ -200,13 +156,8 @@ sealed interface RegisterAnswer {
      */
     record Rows(boolean more, List<Row> rows) implements RegisterAnswer {
         @Override
-        public int code() {
-            return 8;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.bool(more).list(rows, (writer, row) -> row.write(writer));
+        public void write(WireWriter out) {
+            out.u8(8).bool(more).list(rows, (writer, row) -> row.write(writer));
         }
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.register;
 
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -19,23 +20,21 @@ import java.util.List;
  * PREPARE     register key, ballot, uuid write
  * ACCEPT      register key, ballot, bytes value, ballot next
  * QUERY       register key, bool with value
- * LIST        text bucket, list of uint shard, text prefix, text after, text delimiter, uint limit, bool with payload,
+ * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
  *             list of text key
  * </pre>
  */
 sealed interface RegisterRequest {
-    MessageKind kind();
-
     long stage();
 
-    String bucket();
+    WireWriter fields();
 
-    void writeRest(WireWriter out);
+    default WireWriter begin(MessageKind kind) {
+        return new WireWriter().u8(kind.code()).int64(stage());
+    }
 
     default Message encode() {
-        WireWriter out = new WireWriter().u8(kind().code()).int64(stage());
-        writeRest(out);
-        return Message.of(out.toBuffer());
+        return Message.of(fields().toBuffer());
     }
 
     /** Reads the part after the kind byte. */
@@ -50,8 +49,7 @@ sealed interface RegisterRequest {
                         stage,
                         in.text(),
                         in.list(WireReader::uint),
-                        in.text(),
-                        in.text(),
+                        new Fold(in.text(), in.text()),
                         in.text(),
                         in.uint(),
                         in.bool(),
@@ -65,18 +63,8 @@ sealed interface RegisterRequest {
     /** Asks for the promise of the ballot, the accepted value, and whether the owner remembers the write. */
     record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write) implements RegisterRequest {
         @Override
-        public MessageKind kind() {
-            return MessageKind.PREPARE;
-        }
-
-        @Override
-        public String bucket() {
-            return key.bucket();
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.register(key).ballot(ballot).version(write);
+        public WireWriter fields() {
+            return begin(MessageKind.PREPARE).register(key).ballot(ballot).version(write);
         }
     }
 
@@ -95,36 +83,20 @@ sealed interface RegisterRequest {
         }
 
         @Override
-        public MessageKind kind() {
-            return MessageKind.ACCEPT;
-        }
-
-        @Override
-        public String bucket() {
-            return key.bucket();
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.register(key).ballot(ballot).bytes(value).ballot(next);
+        public WireWriter fields() {
+            return begin(MessageKind.ACCEPT)
+                    .register(key)
+                    .ballot(ballot)
+                    .bytes(value)
+                    .ballot(next);
         }
     }
 
     /** Asks which value the owner has accepted. */
     record Query(long stage, RegisterKey key, boolean withValue) implements RegisterRequest {
         @Override
-        public MessageKind kind() {
-            return MessageKind.QUERY;
-        }
-
-        @Override
-        public String bucket() {
-            return key.bucket();
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.register(key).bool(withValue);
+        public WireWriter fields() {
+            return begin(MessageKind.QUERY).register(key).bool(withValue);
         }
     }
 
@@ -132,8 +104,7 @@ sealed interface RegisterRequest {
      * Asks for a page of the live registers of some shards in the order of their keys, or for certain keys, tombstones included.
      *
      * @param after only keys above this one, empty from the start
-     * @param delimiter keys that are equal up to the first delimiter behind the prefix are one folder. Only the first
-     *     key of a folder is told, without its value. Empty for none
+     * @param fold only the first key of a folder is told, without its value
      * @param limit most rows of the page
      * @param keys if not empty, asks for these keys only. Each belongs to the shard at the same index
      */
@@ -141,9 +112,8 @@ sealed interface RegisterRequest {
             long stage,
             String bucket,
             List<Integer> shards,
-            String prefix,
+            Fold fold,
             String after,
-            String delimiter,
             int limit,
             boolean withPayload,
             List<String> keys)
@@ -155,17 +125,13 @@ sealed interface RegisterRequest {
         }
 
         @Override
-        public MessageKind kind() {
-            return MessageKind.LIST;
-        }
-
-        @Override
-        public void writeRest(WireWriter out) {
-            out.text(bucket)
+        public WireWriter fields() {
+            return begin(MessageKind.LIST)
+                    .text(bucket)
                     .list(shards, WireWriter::uint)
-                    .text(prefix)
+                    .text(fold.prefix())
+                    .text(fold.delimiter())
                     .text(after)
-                    .text(delimiter)
                     .uint(limit)
                     .bool(withPayload)
                     .list(keys, WireWriter::text);

@@ -165,10 +165,6 @@ public record RegisterValue(
         return new RegisterValue(id, time, List.of(), 0, absent, fence, payload);
     }
 
-    RegisterValue withoutPayload() {
-        return withPayload(NONE.payload);
-    }
-
     /** The same write with another payload. */
     public RegisterValue withPayload(byte[] other) {
         return new RegisterValue(id, time, ancestors, forgottenUpTo, absent, fence, other);

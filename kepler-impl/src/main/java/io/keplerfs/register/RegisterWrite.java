@@ -209,20 +209,22 @@ final class RegisterWrite {
     }
 
     private void prepare(OwnerSets ownerSets, Ballot ballot) {
-        Round round = new Round(
-                acceptors::nameOf,
-                ownerSets,
-                Promised.class,
-                this::isEnough,
-                decided -> failOnException(() -> {
-                    clock.observe(decided.highestRefusedTime());
-                    if (decided.won()) {
-                        onPromises(decided, ballot);
-                    } else {
-                        retryLater(decided);
-                    }
-                }));
+        Round round = newRound(ownerSets, Promised.class, this::isEnough, decided -> {
+            if (decided.won()) {
+                onPromises(decided, ballot);
+            } else {
+                retryLater(decided);
+            }
+        });
         acceptors.askAll(new Prepare(ownerSets.stage(), task.key(), ballot, task.write()), task.deadline(), round);
+    }
+
+    private Round newRound(
+            OwnerSets owners, Class<? extends RegisterAnswer> expected, Predicate<Round> enough, Consumer<Round> next) {
+        return new Round(acceptors::nameOf, owners, expected, enough, decided -> {
+            clock.observe(decided.highestRefusedTime());
+            failOnException(() -> next.accept(decided));
+        });
     }
 
     /** A majority is enough, unless the other owners can still tell whether this write has happened. */
@@ -325,14 +327,7 @@ final class RegisterWrite {
             if (certain || plantedBug == PlantedRegisterBug.REFUSE_WITHOUT_FINISHING) {
                 result.complete(refused);
             } else {
-                accept(
-                        round.ownerSets(),
-                        ballot,
-                        Ballot.ZERO,
-                        current,
-                        false,
-                        won -> result.complete(refused),
-                        this::retryLater);
+                acceptAgain(round, ballot, current, false, won -> result.complete(refused));
             }
         } else if (certain) {
             done(current, newestOf(round), round, false);
@@ -395,16 +390,13 @@ final class RegisterWrite {
         }
     }
 
-    /** Writes the current value again under the new ballot, so that it is certainly chosen. */
     private void finish(Round round, Ballot ballot, RegisterValue current, boolean superseded) {
-        accept(
-                round.ownerSets(),
-                ballot,
-                Ballot.ZERO,
-                current,
-                task.requireAll(),
-                won -> done(current, ballot, won, superseded),
-                this::retryLater);
+        acceptAgain(round, ballot, current, task.requireAll(), won -> done(current, ballot, won, superseded));
+    }
+
+    /** Writes the current value again under the new ballot, so that it is certainly chosen. */
+    private void acceptAgain(Round promised, Ballot ballot, RegisterValue current, boolean byAll, Consumer<Round> won) {
+        accept(promised.ownerSets(), ballot, Ballot.ZERO, current, byAll, won, this::retryLater);
     }
 
     private Round accept(
@@ -415,20 +407,10 @@ final class RegisterWrite {
             boolean byAll,
             Consumer<Round> won,
             Consumer<Round> lost) {
-        Predicate<Round> enough = byAll ? Round::isComplete : Round::won;
-        Round round = new Round(
-                acceptors::nameOf,
-                ownerSets,
-                Accepted.class,
-                enough,
-                decided -> failOnException(() -> {
-                    clock.observe(decided.highestRefusedTime());
-                    if (byAll ? decided.wonByAll() : decided.won()) {
-                        won.accept(decided);
-                    } else {
-                        lost.accept(decided);
-                    }
-                }));
+        Round round = newRound(ownerSets, Accepted.class, byAll ? Round::isComplete : Round::won, decided -> {
+            boolean isWon = byAll ? decided.wonByAll() : decided.won();
+            (isWon ? won : lost).accept(decided);
+        });
         Accept request = new Accept(ownerSets.stage(), task.key(), ballot, value.encode(), next);
         acceptors.askAll(request, task.deadline(), round);
         return round;

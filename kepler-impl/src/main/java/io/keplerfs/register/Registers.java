@@ -37,6 +37,8 @@ public final class Registers {
     /** How long a round waits for an owner. A healthy owner answers within an fsync. */
     public static final Duration ROUND_TIMEOUT = Duration.ofSeconds(2);
 
+    private static final Change KEEP = current -> new Change.Keep();
+
     private final Loop loop;
     private final HybridClock clock;
     private final AcceptorClient acceptors;
@@ -121,15 +123,7 @@ public final class Registers {
     /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */
     public CompletableFuture<ReadResult> read(RegisterKey key, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
-        RegisterWrite.Task finish = new RegisterWrite.Task(
-                key,
-                RegisterValue.NONE.id(),
-                false,
-                current -> new Change.Keep(),
-                false,
-                false,
-                BallotWindow.ANY,
-                deadline);
+        var finish = new RegisterWrite.Task(key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, deadline);
         return onLoop(
                 () -> new RegisterRead(acceptors, fastest, plantedBug, key, deadline, () -> propose(finish)).start());
     }
@@ -155,8 +149,8 @@ public final class Registers {
             RegisterKey key, VersionId upload, BallotWindow window, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
         return onLoop(() -> {
-            RegisterWrite proposal = propose(new RegisterWrite.Task(
-                    key, upload, true, current -> new Change.Keep(), false, true, window, deadline));
+            RegisterWrite proposal =
+                    propose(new RegisterWrite.Task(key, upload, true, KEEP, false, true, window, deadline));
             return proposal.start().thenApply(result -> fateOf(result, proposal.fate()));
         });
     }
@@ -232,28 +226,18 @@ public final class Registers {
      * began. It is not a snapshot.
      *
      * @param shardCount number of shards of the bucket
-     * @param prefix only keys that start with it
+     * @param fold a folder is one entry, which has one of its keys and nothing else
      * @param after only keys above it in byte order, empty from the start
-     * @param delimiter keys that are equal up to the first delimiter behind the prefix become one entry, which has one
-     *     of these keys and nothing else. Empty for none
      * @param limit most entries of the page
      * @param withPayload whether the entries carry their whole payloads, or each only its {@link Summary}
      */
     public CompletableFuture<ListResult> list(
-            String bucket,
-            int shardCount,
-            String prefix,
-            String after,
-            String delimiter,
-            int limit,
-            boolean withPayload,
-            Duration timeout) {
+            String bucket, int shardCount, Fold fold, String after, int limit, boolean withPayload, Duration timeout) {
         if (shardCount < 1 || limit < 1) {
             throw new IllegalArgumentException("a listing of " + shardCount + " shards and " + limit + " entries");
         }
         long deadline = acceptors.deadline(timeout);
-        Listing.Task task =
-                new Listing.Task(bucket, shardCount, new Fold(prefix, delimiter), limit, withPayload, deadline);
+        Listing.Task task = new Listing.Task(bucket, shardCount, fold, limit, withPayload, deadline);
         return onLoop(() -> new Listing(acceptors, task, after).start());
     }
 

@@ -57,7 +57,7 @@ final class Round {
 
     void answered(NodeId owner, RegisterAnswer answer) {
         if (!expected.isInstance(answer)) {
-            failed(owner, "sent an answer of another type: " + answer.code(), false);
+            failed(owner, "sent an answer of another type: " + answer.getClass().getSimpleName(), false);
         } else if (waiting.remove(owner)) {
             agreed.put(owner, answer);
             decideIfPossible();

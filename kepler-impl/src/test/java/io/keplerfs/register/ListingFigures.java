@@ -195,15 +195,7 @@ class ListingFigures {
     private static int oneOwner(Store store, Kind kind, int page) {
         List<Integer> shards = IntStream.range(0, SHARDS).boxed().toList();
         RegisterRequest.ListKeys request = new RegisterRequest.ListKeys(
-                0,
-                "photos",
-                shards,
-                kind.fold().prefix(),
-                kind.after().apply(page),
-                kind.fold().delimiter(),
-                PAGE,
-                true,
-                List.of());
+                0, "photos", shards, kind.fold(), kind.after().apply(page), PAGE, true, List.of());
         Rows rows = store.read(tables -> LocalListing.page(tables, request)).join();
         return rows.rows().size();
     }
@@ -233,15 +225,7 @@ class ListingFigures {
 
     private static ListResult.Page list(OwnersInProcess owners, Kind kind, String after, int limit) {
         ListResult result = owners.registers()
-                .list(
-                        "photos",
-                        SHARDS,
-                        kind.fold().prefix(),
-                        after,
-                        kind.fold().delimiter(),
-                        limit,
-                        true,
-                        Duration.ofMinutes(1))
+                .list("photos", SHARDS, kind.fold(), after, limit, true, Duration.ofMinutes(1))
                 .join();
         return (ListResult.Page) result;
     }

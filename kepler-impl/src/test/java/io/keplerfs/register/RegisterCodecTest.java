@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.register.RegisterAnswer.Denial;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -28,8 +30,9 @@ class RegisterCodecTest {
             new RegisterRequest.Prepare(6, KEY, BALLOT, ID),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, new Ballot(BALLOT.time() + 1, BALLOT.node())),
             new RegisterRequest.Query(6, KEY, true),
-            new RegisterRequest.ListKeys(6, "photos", List.of(0, 300), "k", "kö", "/", 1000, true, List.of()),
-            new RegisterRequest.ListKeys(6, "photos", List.of(0, 300), "", "", "", 2, false, List.of("a", "b")));
+            new RegisterRequest.ListKeys(6, "photos", List.of(0, 300), new Fold("k", "/"), "kö", 1000, true, List.of()),
+            new RegisterRequest.ListKeys(
+                    6, "photos", List.of(0, 300), new Fold("", ""), "", 2, false, List.of("a", "b")));
 
     private static final List<RegisterAnswer> ANSWERS = List.of(
             new RegisterAnswer.Promised(BALLOT, true, BYTES, true, 9, 41),
@@ -46,8 +49,12 @@ class RegisterCodecTest {
     void everyRequestSurvives() {
         for (RegisterRequest request : REQUESTS) {
             WireReader in = reader(request.encode());
-            assertThat(in.u8()).isEqualTo(request.kind().code());
-            assertThat(RegisterRequest.read(request.kind(), in))
+            int code = in.u8();
+            MessageKind kind = Arrays.stream(MessageKind.values())
+                    .filter(one -> one.code() == code)
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(RegisterRequest.read(kind, in))
                     .usingRecursiveComparison()
                     .isEqualTo(request);
         }

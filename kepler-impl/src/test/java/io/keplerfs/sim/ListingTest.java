@@ -45,7 +45,7 @@ class ListingTest {
 
     private ListResult.Page page(String prefix, String after, int limit) {
         return (ListResult.Page)
-                cluster.await(cluster.at(5).list("photos", SHARDS, prefix, after, "", limit, true, TIMEOUT));
+                cluster.await(cluster.at(5).list("photos", SHARDS, new Fold(prefix, ""), after, limit, true, TIMEOUT));
     }
 
     private static List<String> keys(ListResult.Page page) {
@@ -99,7 +99,8 @@ class ListingTest {
         cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && to.equals(id(1)) ? Courier.LOST : 0);
         write("a", Change.toTombstone(new byte[0]));
         for (int reader = 1; reader <= 5; reader++) {
-            ListResult result = cluster.await(cluster.at(reader).list("photos", SHARDS, "", "", "", 10, true, TIMEOUT));
+            ListResult result =
+                    cluster.await(cluster.at(reader).list("photos", SHARDS, new Fold("", ""), "", 10, true, TIMEOUT));
             assertThat(keys((ListResult.Page) result)).containsExactly("b");
         }
     }
@@ -112,7 +113,7 @@ class ListingTest {
             ListResult.Page page;
             do {
                 page = (ListResult.Page) cluster.await(
-                        cluster.at(reader).list("photos", SHARDS, prefix, after, "/", limit, true, TIMEOUT));
+                        cluster.at(reader).list("photos", SHARDS, new Fold(prefix, "/"), after, limit, true, TIMEOUT));
                 assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
                 for (Entry entry : page.entries()) {
                     String name = new Fold(prefix, "/").of(entry.key()).orElse(entry.key());
@@ -266,7 +267,8 @@ class ListingTest {
         put("a/1");
         put("b");
 
-        ListResult result = cluster.await(cluster.at(5).list("photos", SHARDS, "", "", "/", 10, true, TIMEOUT));
+        ListResult result =
+                cluster.await(cluster.at(5).list("photos", SHARDS, new Fold("", "/"), "", 10, true, TIMEOUT));
         Entry folder = ((ListResult.Page) result).entries().get(0);
         assertThat(folder).isEqualTo(new Entry("a/1", Ballot.ZERO, RegisterValue.NONE));
         Entry file = ((ListResult.Page) result).entries().get(1);
@@ -353,7 +355,8 @@ class ListingTest {
         WireWriter payload = Summary.begin(new WireWriter().text("a photo"));
         byte[] summary = payload.toBytes();
         write("a", Change.overwriteWith(payload.raw(new byte[4096]).toBytes()));
-        ListResult result = cluster.await(cluster.at(5).list("photos", SHARDS, "", "", "", 10, false, TIMEOUT));
+        ListResult result =
+                cluster.await(cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, false, TIMEOUT));
 
         Entry entry = ((ListResult.Page) result).entries().get(0);
         assertThat(entry.value().payload()).isEqualTo(summary);
@@ -385,8 +388,8 @@ class ListingTest {
         cluster.node(1).crash();
         cluster.node(3).crash();
 
-        ListResult result =
-                cluster.await(cluster.at(5).list("photos", SHARDS, "", "", "", 10, true, Duration.ofMillis(300)));
+        ListResult result = cluster.await(
+                cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, true, Duration.ofMillis(300)));
         assertThat(result).isInstanceOf(ListResult.Unavailable.class);
         assertThat(((ListResult.Unavailable) result).reason()).contains("photos", "2 of 3 owners are needed");
     }
