@@ -1,6 +1,7 @@
 package io.keplerfs.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -72,14 +73,20 @@ final class Checkpointer {
         uncommittedRounds = writing.isAhead() && writing.committed() == committedBefore ? uncommittedRounds + 1 : 0;
         endBefore = commitLog.end();
         committedBefore = writing.committed();
-        // Also before a commit: on a full disk that needs the room in SQLite's log.
-        copy();
-        if (idle || uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
-            checkpoint();
-        }
-        do {
+        try {
+            // Also before a commit: on a full disk that needs the room in SQLite's log.
+            copy();
+            if (idle || uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
+                checkpoint();
+            }
             restartLongWal();
-        } while (closing.getCount() > 0 && cleaner.clean());
+        } catch (DiskFullException full) {
+            cleaner.clean();
+            throw full;
+        }
+        while (closing.getCount() > 0 && cleaner.clean()) {
+            restartLongWal();
+        }
     }
 
     /** Returns the position up to which meta.db is durable. No running query sees an earlier state. */

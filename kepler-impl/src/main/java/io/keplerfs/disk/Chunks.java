@@ -159,7 +159,10 @@ final class Chunks {
                     + actual + "; nothing was stored");
         }
         return locks.holding(id, () -> {
-            boolean live = isLive(metadata.read(snapshot -> snapshot.chunk(id)).orElse(null));
+            // Under the lock no change of this state is on its way to the disk.
+            boolean live = isLive(
+                    metadata.read(snapshot -> snapshot.tables(false).chunks().find(id))
+                            .orElse(null));
             boolean needed = !live || verifiedMillis(id) == UNVERIFIED || !files.seemsComplete(id, bytes.remaining());
             if (needed) {
                 store(id, bytes, live);
@@ -270,7 +273,10 @@ final class Chunks {
     }
 
     private void readCopy(ChunkId id, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
-        StoredChunk chunk = metadata.read(snapshot -> snapshot.tables().chunks().findStored(id))
+        // The bytes are right whether their row is durable or not. Only a check of the copy must wait for that.
+        boolean isCheck = verifyHash || !into.hasRemaining();
+        StoredChunk chunk = metadata.read(
+                        snapshot -> snapshot.tables(isCheck).chunks().findStored(id))
                 .orElseThrow(() -> new MissingChunkException(id, "not stored here"));
         if (chunk.row().state() != State.LIVE) {
             throw new MissingChunkException(

@@ -50,7 +50,7 @@ final class CommitLog implements Closeable {
     CommitLog(Path root, Disk disk, FailureLatch failure, long end) throws IOException {
         this.directory = root.resolve(DIRECTORY);
         this.disk = disk;
-        this.spare = new SpareFile(root, disk);
+        this.spare = SpareFile.forWriter(root, disk);
         this.failure = failure;
         this.end = end;
         this.segmentBytes = Store.Usage.reserveBytes(disk.totalBytes(root)) / 2;

@@ -117,6 +117,8 @@ final class GroupCommit {
             boolean last = false;
             while (!last) {
                 group.add(Uninterruptibles.takeUninterruptibly(queue));
+                // An interrupt would close the file of the log.
+                Thread.interrupted();
                 commit(group);
                 last = group.contains(end);
                 group.clear();

@@ -1,5 +1,6 @@
 package io.keplerfs.disk;
 
+import com.google.common.collect.EvictingQueue;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,10 +44,13 @@ final class LogCleaner {
     /** After so many runs, about six hours, the cleaner forgets {@link #otherBytes} and looks at those segments again. */
     private static final int RUNS_TO_FORGET = 20_000;
 
+    static final int RUNS_REMEMBERED = 8;
+
     private final Path root;
     private final Disk disk;
     private final MetadataDatabase metadata;
     private final CommitLog commitLog;
+    private final SpareFile spare;
 
     /** By segment: needed bytes that the table does not count. They are repeated marks, and the values of damaged rows. */
     private final Map<Long, Long> otherBytes = new ConcurrentHashMap<>();
@@ -56,7 +61,9 @@ final class LogCleaner {
     /** The position up to which meta.db must be durable before they are deleted. 0 until their counts are removed. */
     private long emptiedAt;
 
-    private Map<Long, Long> liveBefore = Map.of();
+    /** The live bytes of the segments in the last runs, oldest first. */
+    private final Queue<Map<Long, Long>> history = EvictingQueue.create(RUNS_REMEMBERED);
+
     private long runs;
 
     private record Found(LogEntry entry, LogSpan span) {}
@@ -66,6 +73,7 @@ final class LogCleaner {
         this.disk = disk;
         this.metadata = metadata;
         this.commitLog = commitLog;
+        this.spare = SpareFile.forCleaner(root, disk, commitLog.segmentBytes());
     }
 
     /** @return whether there may be more to do at once */
@@ -74,13 +82,19 @@ final class LogCleaner {
             otherBytes.clear();
         }
         List<Long> chosen = emptied.isEmpty() ? choose() : List.of();
+        if (chosen.size() + emptied.size() > 0 && disk.freeBytes(root) < spare.bytes()) {
+            spare.release();
+        }
         for (long segment : chosen) {
             empty(segment);
         }
         if (!emptied.isEmpty()) {
             deleteEmptied();
         }
-        new SpareFile(root, disk).ensure();
+        if (emptied.isEmpty() && commitLog.sizes().size() > 1) {
+            spare.ensure();
+        }
+        SpareFile.forWriter(root, disk).ensure();
         return chosen.size() == SEGMENTS_AT_ONCE;
     }
 
@@ -97,12 +111,13 @@ final class LogCleaner {
         }
         Map<Long, Long> live = sizes.isEmpty() ? new HashMap<>() : liveBytes();
         otherBytes.forEach((segment, bytes) -> live.merge(segment, bytes, Long::sum));
+        history.add(live);
         sizes.entrySet()
                 .removeIf(it -> !isWorthIt(it.getKey(), it.getValue(), live.getOrDefault(it.getKey(), 0L), usage));
-        liveBefore = live;
+
         List<Long> best = new ArrayList<>(sizes.keySet());
         best.sort(Comparator.comparing(segment -> live.getOrDefault(segment, 0L)));
-        long room = usage.freeBytes() / 3 * 2;
+        long room = Math.max(usage.freeBytes(), spare.heldBytes()) / 5 * 4;
         int count = 0;
         for (long segment : best) {
             room -= live.getOrDefault(segment, 0L);
@@ -117,7 +132,7 @@ final class LogCleaner {
             return size - live >= size / (usage.isFull() ? 32 : 8);
         }
         // While a caller is deleting the files of a segment, the rest is likely to follow.
-        boolean shrinking = liveBefore.getOrDefault(segment, live) - live > size / 100;
+        boolean shrinking = history.element().getOrDefault(segment, live) - live > size / 100;
         return live <= size / (shrinking ? 32 : 2);
     }
 

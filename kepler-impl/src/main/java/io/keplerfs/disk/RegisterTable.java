@@ -9,14 +9,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps registers in the table {@code files}. A row points to its value in the {@link CommitLog}. A short value is in the row
  * too. So is every value in a backup, and in a row of an earlier release until it is converted.
+ *
+ * @param recent registers that transactions have read, until SQLite commits or rolls back. Each request reads the floor of its
+ *     shard, most read a register before they write it, and an accept follows a promise
  */
-record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values) {
+record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values, Map<RegisterKey, Stored> recent) {
     /** Tombstones, locks, buckets and the manifests of a few chunks are shorter. */
     static final int MAX_VALUE_IN_ROW = 512;
 
@@ -51,6 +55,11 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     private static final String PROMISE =
             "UPDATE files SET promised_time = ?4, promised_node = ?5, checksum = ?6" + THIS_KEY;
 
+    /** At most 16 MiB together. */
+    private static final int MAX_RECENT = 512;
+
+    private static final int MAX_RECENT_VALUE_BYTES = 32 * 1024;
+
     private static final int NOWHERE = -1;
     private static final byte[] NONE = new byte[0];
 
@@ -74,6 +83,30 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         return byKey(key, row -> stored(key, row)).orElseGet(() -> Stored.absent(key));
     }
 
+    /** Like {@link #find}, for transactions. */
+    Stored findRecent(RegisterKey key) {
+        Stored known = recent.get(key);
+        return known != null ? known : remember(find(key));
+    }
+
+    private Stored remember(Stored stored) {
+        if (recent.size() == MAX_RECENT) {
+            recent.clear();
+        }
+        if (stored.row().value().length <= MAX_RECENT_VALUE_BYTES) {
+            recent.put(stored.row().key(), stored);
+        }
+        return stored;
+    }
+
+    /** Runs a statement whose first three values are the key. Every change of a row goes through here. */
+    private void change(String statement, RegisterKey key, Object... others) {
+        Object[] all = Arrays.copyOf(new Object[] {key.bucket(), key.shard(), key.key()}, 3 + others.length);
+        System.arraycopy(others, 0, all, 3, others.length);
+        recent.remove(key);
+        sql.update(statement, all);
+    }
+
     private <T> Optional<T> byKey(RegisterKey key, SqlConnection.RowMapper<T> mapper) {
         return sql.first(SELECT + THIS_KEY, mapper, key.bucket(), key.shard(), key.key());
     }
@@ -95,23 +128,16 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         return sql.number("SELECT EXISTS(SELECT 1 FROM files)") == 0;
     }
 
-    void put(RegisterRow row, Stored before) {
-        RegisterKey key = row.key();
+    void put(RegisterRow row) {
+        Stored before = findRecent(row.key());
         RegisterRow old = before.row();
         if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
             write(row, log(row, before.span()), before);
         } else if (before.exists()
                 && row.listedBytes() == old.listedBytes()
                 && Arrays.equals(row.memory(), old.memory())) {
-            Ballot promised = row.promised();
-            sql.update(
-                    PROMISE,
-                    key.bucket(),
-                    key.shard(),
-                    key.key(),
-                    promised.time(),
-                    promised.node(),
-                    RegisterChecksum.of(row));
+            change(PROMISE, row.key(), row.promised().time(), row.promised().node(), RegisterChecksum.of(row));
+            remember(new Stored(row, before.span(), true));
         } else {
             write(row, before.span(), before);
         }
@@ -137,17 +163,16 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         if (!before.exists()) {
             columns.add(counted);
         }
-        sql.update(before.exists() ? ACCEPT : INSERT, columns.toArray());
+        change(before.exists() ? ACCEPT : INSERT, key, columns.toArray());
         if (before.exists() && DigestCell.counts(row) != DigestCell.counts(before.row())) {
-            sql.update("UPDATE files SET cell = ?4" + THIS_KEY, key.bucket(), key.shard(), key.key(), counted);
+            change("UPDATE files SET cell = ?4" + THIS_KEY, key, counted);
         }
     }
 
-    /** The values for {@link #OF_EVERY_SCHEMA}. */
+    /** The values for {@link #OF_EVERY_SCHEMA}, without the key. */
     private static List<Object> columns(RegisterRow row, byte[] value) {
         List<Object> columns = new ArrayList<>(2 * VALUE);
-        RegisterKey key = row.key();
-        Collections.addAll(columns, key.bucket(), key.shard(), key.key());
+
         Collections.addAll(columns, row.promised().time(), row.promised().node());
         Collections.addAll(columns, row.accepted().time(), row.accepted().node(), value, row.memory());
         return columns;
@@ -159,7 +184,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         if (sql.number("SELECT log_position FROM files" + THIS_KEY, key.bucket(), key.shard(), key.key())
                 == from.position()) {
             long to = values.append(value, from).position();
-            sql.update("UPDATE files SET log_position = ?4" + THIS_KEY, key.bucket(), key.shard(), key.key(), to);
+            change("UPDATE files SET log_position = ?4" + THIS_KEY, key, to);
         }
     }
 
@@ -171,8 +196,8 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         }
     }
 
-    void remove(Stored stored) {
-        RegisterKey key = stored.row().key();
+    void remove(RegisterKey key) {
+        Stored stored = findRecent(key);
         if (stored.exists()) {
             digests.registerChanged(DigestCell.of(key), key, stored.row().accepted(), Ballot.ZERO);
             delete(key, stored.span());
@@ -180,16 +205,18 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     }
 
     private void delete(RegisterKey key, LogSpan span) {
-        sql.update("DELETE FROM files" + THIS_KEY, key.bucket(), key.shard(), key.key());
+        change("DELETE FROM files" + THIS_KEY, key);
         values.release(key, span);
     }
 
-    void setAside(Stored stored) {
+    void setAside(RegisterKey key) {
+        Stored stored = findRecent(key);
         if (stored.exists()) {
-            sql.update(
+            change(
                     "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                    key,
                     columns(stored.row(), stored.row().value()).toArray());
-            remove(stored);
+            remove(key);
         }
     }
 

@@ -10,22 +10,39 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Holds some space back for the {@link CommitLog}. The store keeps a reserve free, but another program can fill the disk to its
- * last byte. The store then deletes this file, so that it can still log deletes.
+ * last byte. The store then deletes such a file, so that it can still log deletes and return their space.
  */
-record SpareFile(Path root, Disk disk) {
+record SpareFile(Path root, Disk disk, String name, long bytes) {
     private static final Logger log = LoggerFactory.getLogger(SpareFile.class);
 
-    private Path file() {
-        return root.resolve(CommitLog.DIRECTORY).resolve("spare");
+    private static final int PIECE_BYTES = 256 * 1024;
+
+    /** 4 MiB, or less on a small disk. That is enough for 4,000 deletes. */
+    static SpareFile forWriter(Path root, Disk disk) {
+        return new SpareFile(root, disk, "spare", Store.Usage.reserveBytes(disk.totalBytes(root)) / 16);
     }
 
-    /** Writes the file if it is missing and there is room: 4 MiB, or less on a small disk. That is enough for 5,000 deletes. */
+    /** Room for the values of a segment and for a checkpoint. The writer cannot use it up, or no space would ever come back. */
+    static SpareFile forCleaner(Path root, Disk disk, long segmentBytes) {
+        return new SpareFile(root, disk, "spare-for-cleaning", segmentBytes / 4 * 5);
+    }
+
+    long heldBytes() {
+        return file().toFile().length();
+    }
+
+    private Path file() {
+        return root.resolve(CommitLog.DIRECTORY).resolve(name);
+    }
+
+    /** Writes the file if it is missing and there is room. */
     void ensure() throws IOException {
-        long reserve = Store.Usage.reserveBytes(disk.totalBytes(root));
-        int bytes = (int) (reserve / 16);
-        if (file().toFile().length() < bytes && disk.freeBytes(root) > reserve) {
+        if (heldBytes() < bytes && disk.freeBytes(root) > bytes) {
+            ByteBuffer zeros = ByteBuffer.allocate(PIECE_BYTES);
             try (Disk.Output out = disk.create(file())) {
-                out.write(ByteBuffer.allocate(bytes));
+                for (long left = bytes; left > 0; left -= PIECE_BYTES) {
+                    out.write(zeros.limit((int) Math.min(left, PIECE_BYTES)));
+                }
             }
         }
     }

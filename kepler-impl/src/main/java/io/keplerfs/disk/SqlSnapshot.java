@@ -65,12 +65,16 @@ class SqlSnapshot implements Store.Snapshot {
         return tables(true);
     }
 
-    /** All access to tables goes through here, because the connection soon serves another caller. */
-    private Tables tables(boolean maySeeUnsynced) {
+    /**
+     * All access to tables goes through here, because the connection soon serves another caller.
+     *
+     * @param awaitSync false if the caller's answer need not wait for the group that is being synced
+     */
+    final Tables tables(boolean awaitSync) {
         if (ended) {
             throw new IllegalStateException("a snapshot is valid only inside the function it was given to");
         }
-        mayHaveSeenUnsynced |= maySeeUnsynced;
+        mayHaveSeenUnsynced |= awaitSync;
         return tables;
     }
 

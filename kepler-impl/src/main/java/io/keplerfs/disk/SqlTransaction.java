@@ -13,22 +13,16 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one caller's transaction inside the open transaction of the {@link WriteConnection}. */
 final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
-    private static final int MAX_REMEMBERED = 16;
 
     private final long nowMillis;
     private boolean hasWritten;
-
-    /** The registers that were read last. Most callers read a register before they write it. */
-    private final Map<RegisterKey, RegisterTable.Stored> remembered = new HashMap<>();
 
     SqlTransaction(Tables tables, long nowMillis, Set<Object> unsynced) {
         super(tables, unsynced);
@@ -37,10 +31,7 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public RegisterRow register(RegisterKey key) {
-        if (remembered.size() == MAX_REMEMBERED) {
-            remembered.clear();
-        }
-        return remembered.computeIfAbsent(key, tables().registers()::find).row();
+        return tables().registers().findRecent(key).row();
     }
 
     /** The tables for a change. */
@@ -60,15 +51,9 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
         return hasWritten;
     }
 
-    /** The register as it is before a change. */
-    private RegisterTable.Stored before(RegisterKey key) {
-        RegisterTable.Stored known = remembered.remove(key);
-        return known != null ? known : tables().registers().find(key);
-    }
-
     @Override
     public void putRegister(RegisterRow row) {
-        writable(row.key()).registers().put(row, before(row.key()));
+        writable(row.key()).registers().put(row);
     }
 
     /** See {@link Store#replaceDamaged}. */
@@ -88,7 +73,7 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public void removeRegister(RegisterKey key) {
-        writable(key).registers().remove(before(key));
+        writable(key).registers().remove(key);
     }
 
     @Override
@@ -99,7 +84,7 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
 
     @Override
     public void setAsideRegister(RegisterKey key) {
-        writable(key).registers().setAside(before(key));
+        writable(key).registers().setAside(key);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.keplerfs.disk;
 
 import io.keplerfs.wire.WireWriter;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 
 /** All tables, as one connection sees them. */
@@ -22,7 +23,7 @@ record Tables(
         DigestTable digests = new DigestTable(sql);
         return new Tables(
                 sql,
-                new RegisterTable(sql, digests, values),
+                new RegisterTable(sql, digests, values, new HashMap<>()),
                 new ChunkTable(sql, digests),
                 new ReferenceTable(sql, digests),
                 new QueueTable(sql),
@@ -43,11 +44,13 @@ record Tables(
         } catch (MetadataException failed) {
             throw failed.sqlCause();
         }
+        registers.recent().clear();
         disk.commit(sql);
     }
 
     /** Discards the open transaction, if there is one. */
     void rollBack() {
+        registers.recent().clear();
         digests.discard();
         sql.rollBack();
     }

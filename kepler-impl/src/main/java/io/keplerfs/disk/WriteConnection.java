@@ -78,7 +78,7 @@ final class WriteConnection {
             throws SQLException {
         this.root = root;
         this.disk = disk;
-        this.spare = new SpareFile(root, disk);
+        this.spare = SpareFile.forWriter(root, disk);
         this.tables = tables;
         this.sql = tables.sql();
         this.commitLog = commitLog;

@@ -1,14 +1,19 @@
 /**
- * Keeps a node's chunks as files and its metadata in SQLite. It acknowledges a write only when a power cut can no longer undo it.
+ * Keeps a node's chunks as files and its metadata in a commit log and SQLite.
+ * It acknowledges a write only when a power cut can no longer undo it.
  *
  * <pre>
  * DiskStore → Chunks → ChunkLocks, Trash
  *                    → ChunkFiles → ChunkFolders, RecentReads, DirectIo, Disk (every step of a durable write)
  *                    → DamagedRows (removes rows that cannot be read)
  *                    → MetadataDatabase
- *           → MetadataDatabase → GroupCommit (the only writer) → SqlTransaction → Tables → SqlConnection
- *                                                              → ManifestJournal (second copy of manifests) → Disk
- *                              → ReadConnectionPool → SqlSnapshot → Tables → SqlConnection
+ *           → MetadataDatabase → GroupCommit (the only writer) → WriteConnection
+ *                              → WriteConnection (the open transaction) → SqlTransaction → Tables → SqlConnection → LogBatch
+ *                                                                       → CommitLog → Disk, SpareFile
+ *                                                                       → LogReplay (at a start, and to undo) → LogFile
+ *                              → ReadConnectionPool → SqlSnapshot → Tables → LoggedValues → OpenSegments
+ *                              → Checkpointer (makes meta.db durable) → LogCleaner (returns the space of the log)
+ *                              → ValueRepair (restores damaged rows, converts old ones) → LogFile, OldJournal
  *           → BackupWriter (copies of meta.db)
  * all:        DataDirectory (paths, lock), FailureLatch (ends the store after an I/O error)
  * node stopped:  OfflineDirectory (reads what is left), DirectoryReset (makes a new member that keeps its chunks)
@@ -23,10 +28,9 @@
  *
  * <p>A transaction is acknowledged after these steps:
  * <ol>
- * <li>{@code GroupCommit} runs all transactions that are queued, each behind its own savepoint
- * <li>it writes their digests and the number of the group
- * <li>{@code Disk.commit} commits them together, and SQLite fsyncs its write-ahead log
- * <li>{@code ManifestJournal} appends their manifests, without an fsync
+ * <li>{@code GroupCommit} runs all transactions that are queued, inside one SQLite transaction that stays open
+ * <li>{@code LogBatch} collects their statements and values
+ * <li>{@code CommitLog} appends them and calls fdatasync. SQLite commits and syncs seconds later
  * </ol>
  *
  * <p>{@code docs/formats.md} draws the formats, and so does the class that writes each of them.

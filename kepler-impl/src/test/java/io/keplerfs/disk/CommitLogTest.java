@@ -420,4 +420,22 @@ class CommitLogTest {
         assertThat(values(root())).containsKeys("key-1", "key-2");
         assertThat(notes(root())).anyMatch(note -> note.contains("may come back"));
     }
+
+    @Test
+    void anUndonePromiseIsForgottenAndAnInterruptStopsNoWrite() throws IOException {
+        try (DiskStore store = open()) {
+            RegisterRow row = row(1, 5, "one");
+            put(store, row);
+            failure(store.write(tables -> {
+                tables.putRegister(
+                        new RegisterRow(key(1), new Ballot(9, NODE), row.accepted(), row.value(), row.memory()));
+                throw new IllegalStateException("undone");
+            }));
+            assertThat(done(store.write(tables -> tables.register(key(1)))).promised())
+                    .isEqualTo(row.promised());
+
+            done(LogFixture.write(store, tables -> Thread.currentThread().interrupt()));
+            put(store, row(2, 5, "two"));
+        }
+    }
 }

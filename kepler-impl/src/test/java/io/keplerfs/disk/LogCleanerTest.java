@@ -22,6 +22,7 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -117,6 +118,7 @@ class LogCleanerTest {
             remove(store, 0);
             Path first = segments(root()).get(0);
             clean(store);
+            Files.delete(root().resolve("commitlog/spare-for-cleaning"));
             disk.setFreeBytes(10_000);
             clean(store);
             assertThat(first).exists();

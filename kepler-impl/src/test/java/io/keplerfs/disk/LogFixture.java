@@ -63,7 +63,7 @@ final class LogFixture {
     /** Runs the cleaner until it has seen that nothing changes. */
     static void clean(DiskStore store) throws IOException {
         int calm = 0;
-        while (calm < 3) {
+        while (calm <= LogCleaner.RUNS_REMEMBERED) {
             calm += store.metadata().cleaner().clean() ? 0 : 1;
         }
     }

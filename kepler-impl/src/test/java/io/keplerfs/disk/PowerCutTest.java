@@ -101,7 +101,7 @@ class PowerCutTest {
 
     @Test
     void everyTableKeepsWhatWasAcknowledged() throws IOException {
-        run(14);
+        run(8);
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -145,6 +146,35 @@ class FullDiskIT {
                                 .join())
                         .isPresent();
             }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void deletedSmallFilesReturnTheirSpaceOnADiskWithoutAFreeByte() throws Exception {
+        try (DiskCluster cluster = new DiskCluster(List.of(small.resolve("data")), AGES)) {
+            for (int i = 0; i < 200; i++) {
+                cluster.bucket(0).put(key(i), new byte[16_000]);
+            }
+            await().atMost(DiskCluster.PATIENCE)
+                    .until(() -> small.resolve("data/commitlog/spare-for-cleaning")
+                                            .toFile()
+                                            .length()
+                                    > 1 << 20
+                            && Files.exists(small.resolve("data/commitlog/spare")));
+            takeEverything(small.resolve("intruder"));
+
+            for (int i = 0; i < 199; i++) {
+                String key = key(i * 7 % 199);
+                // When the spare room is used up, a delete must wait for the cleaner.
+                await().pollDelay(Duration.ZERO)
+                        .atMost(DiskCluster.PATIENCE)
+                        .ignoreExceptionsInstanceOf(KeplerException.class)
+                        .untilAsserted(() -> cluster.bucket(0).delete(key));
+            }
+
+            await().atMost(DiskCluster.PATIENCE).until(() -> small.toFile().getUsableSpace() > 1 << 20);
+            assertThat(cluster.read(0, key(199))).hasSize(16_000);
         }
     }
 

@@ -11,7 +11,9 @@ import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -245,6 +247,29 @@ class ScrubIT {
                         .untilAsserted(() -> assertThat(valueOf("note", sql)).isEqualTo(value));
             }
             assertThat(cluster.read(0, "note")).containsExactly(7);
+        }
+    }
+
+    @Test
+    void aDamagedValueInTheCommitLogComesBackFromTheOtherOwners() throws Exception {
+        String text = "only the log has this. ".repeat(100);
+        byte[] content = text.getBytes(StandardCharsets.ISO_8859_1);
+        Path segment = root.resolve("a/commitlog/0000000000000001.seg");
+        try (DiskCluster cluster =
+                new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+            cluster.bucket(0).put("note", content, PutOptions.defaults().withDurability(Durability.ALL));
+            // The check commits meta.db, so no replay needs the entry.
+            cluster.store(0).checkTables().join();
+            try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
+                file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(text));
+                file.write('O');
+            }
+
+            assertThat(cluster.read(0, "note")).isEqualTo(content);
+            await().atMost(DiskCluster.PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> cluster.store(0).read(tables -> tables.registersAfter(null, 999)).join().stream()
+                            .anyMatch(row -> row.value().length > content.length));
         }
     }
 

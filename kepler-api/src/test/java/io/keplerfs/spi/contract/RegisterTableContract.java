@@ -13,6 +13,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -324,5 +325,22 @@ interface RegisterTableContract extends StoreUnderTest {
         List<String> shuffled = new ArrayList<>(keys);
         Collections.shuffle(shuffled, new Random(3));
         write(transaction -> shuffled.forEach(key -> transaction.putRegister(valued(key))));
+    }
+
+    @Test
+    default void aListingHasOnlyTheBeginOfAValue() {
+        byte[] value = StoreUnderTest.randomBytes(4_000, 1);
+        for (int listedBytes : List.of(110, 2_000, 4_000)) {
+            RegisterRow row = new RegisterRow(key("cat"), ballot(9), ballot(8), value, new byte[] {9}, listedBytes);
+            write(transaction -> transaction.putRegister(row));
+
+            assertThat(this.<RegisterRow>read(snapshot -> snapshot.register(key("cat"))))
+                    .usingRecursiveComparison()
+                    .isEqualTo(row);
+            assertThat(this.<List<RegisterRow>>read(snapshot -> snapshot.registers("photos", 0, "", null, 9)))
+                    .singleElement()
+                    .usingRecursiveComparison()
+                    .isEqualTo(RegisterRow.listed(key("cat"), ballot(8), Arrays.copyOf(value, listedBytes)));
+        }
     }
 }
