@@ -2,13 +2,11 @@ package io.keplerfs.files;
 
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
-import io.keplerfs.Durability;
 import io.keplerfs.KeplerEvent;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.register.Change;
-import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
@@ -21,7 +19,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,40 +27,30 @@ import org.slf4j.LoggerFactory;
  * retention. Thread-safe.
  *
  * <p>Before the references of an invisible version are released, {@link #keepsUpload} must be asked.
+ *
+ * @param events told of every conflict that this node stores, on any thread. It must not block
  */
-final class ConflictStore {
+record ConflictStore(
+        NodeContext node, CurrentVersionReader versions, ManifestCommitter committer, Consumer<KeplerEvent> events) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** Longest time between two sweeps, each a local scan. A conflict may outlive its retention by this. */
     private static final Duration LONGEST_SWEEP = Duration.ofMinutes(10);
 
-    private static final int SWEEP_BATCH = 200;
+    private static final int PAGE = 200;
     private static final Logger log = LoggerFactory.getLogger(ConflictStore.class);
-
-    private final NodeContext node;
-    private final CurrentVersionReader versions;
-    private final ManifestCommitter committer;
-    private final Consumer<KeplerEvent> events;
-
-    /** @param events told of every conflict that this node stores, on any thread. It must not block */
-    ConflictStore(
-            NodeContext node,
-            CurrentVersionReader versions,
-            ManifestCommitter committer,
-            Consumer<KeplerEvent> events) {
-        this.node = node;
-        this.versions = versions;
-        this.committer = committer;
-        this.events = events;
-    }
 
     /** Starts the sweeps. Called once, on the loop. */
     void start() {
         Duration kept = node.limits().conflictRetention();
         Duration period = kept.compareTo(LONGEST_SWEEP) < 0 ? kept : LONGEST_SWEEP;
-        node.loop().schedule(period, () -> {
-            sweep();
-            start();
-        });
+        node.loop().schedule(period, () -> node.loop().when(sweep(), (swept, failure) -> start()));
+    }
+
+    private CompletableFuture<Void> sweep() {
+        return node.forEachPage(
+                ConflictRecord.CONFLICTS,
+                rows -> CompletableFuture.allOf(
+                        rows.stream().map(this::dropIfExpired).toArray(CompletableFuture[]::new)));
     }
 
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */
@@ -72,7 +59,8 @@ final class ConflictStore {
         Change change = current ->
                 current.isNone() ? new Change.Write(record.toBytes(), false) : (Change.Decision) new Change.Keep();
         return node.newId()
-                .thenCompose(id -> change(ConflictRecord.registerOf(file, loser.id()), id, change)
+                .thenCompose(id -> committer
+                        .commit(ConflictRecord.registerOf(file, loser.id()), id, change, TIMEOUT)
                         .thenAccept(done -> {
                             if (done.value().id().equals(id)) {
                                 log.info(
@@ -83,10 +71,6 @@ final class ConflictStore {
                                 events.accept(new KeplerEvent.ConflictRecorded(record.describe(file)));
                             }
                         }));
-    }
-
-    private CompletableFuture<ChangeResult.Done> change(RegisterKey conflict, VersionId id, Change change) {
-        return committer.commit(conflict, id, false, change, Durability.QUORUM, TIMEOUT);
     }
 
     /**
@@ -101,33 +85,20 @@ final class ConflictStore {
 
     /** The same for a reference, which does not name its version. Lists the conflicts of the file, so it asks more nodes. */
     CompletableFuture<Boolean> keepsUpload(RegisterKey file, VersionId upload) {
-        return keepsUpload(file.bucket(), file.key(), upload, ConflictRecord.prefixOf(file.bucket()));
+        String prefix = ConflictRecord.prefixOf(file.bucket()) + file.key() + "/";
+        return keepsUpload(prefix, "", upload);
     }
 
-    private CompletableFuture<Boolean> keepsUpload(String bucket, String key, VersionId upload, String after) {
-        String prefix = ConflictRecord.prefixOf(bucket) + key + "/";
-        return node.list(ConflictRecord.CONFLICTS, ConflictRecord.SHARDS, prefix, after, "", SWEEP_BATCH, TIMEOUT)
+    private CompletableFuture<Boolean> keepsUpload(String prefix, String after, VersionId upload) {
+        return node.list(ConflictRecord.CONFLICTS, ConflictRecord.SHARDS, prefix, after, "", PAGE, TIMEOUT)
                 .thenCompose(page -> {
                     boolean found = page.entries().stream()
-                            .anyMatch(entry ->
-                                    ConflictRecord.fileOf(entry.key()).key().equals(key) && isOf(entry, upload));
+                            .map(entry -> ConflictRecord.fromBytes(entry.value().payload()))
+                            .anyMatch(conflict -> Manifest.isOf(conflict.loser(), upload));
                     return found || !page.more()
                             ? CompletableFuture.completedFuture(found)
-                            : keepsUpload(
-                                    bucket,
-                                    key,
-                                    upload,
-                                    page.entries()
-                                            .get(page.entries().size() - 1)
-                                            .key());
+                            : keepsUpload(prefix, page.next().orElseThrow(), upload);
                 });
-    }
-
-    private static boolean isOf(ListResult.Entry entry, VersionId upload) {
-        return ConflictRecord.fromBytes(entry.value().payload())
-                .manifest()
-                .upload()
-                .equals(upload);
     }
 
     CompletableFuture<ConflictRecord> require(String bucket, String key, VersionId loser, Duration timeout) {
@@ -188,7 +159,8 @@ final class ConflictStore {
             existed.set(!current.absent());
             return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
         };
-        return change(ConflictRecord.registerOf(bucket, key, loser), tombstoneId, tombstone)
+        return committer
+                .commit(ConflictRecord.registerOf(bucket, key, loser), tombstoneId, tombstone, TIMEOUT)
                 .thenApply(done -> existed.get());
     }
 
@@ -202,57 +174,27 @@ final class ConflictStore {
      * <p>A node that is no longer an owner may still have a row from before. It would retry for ever. Every retry makes the
      * owners promise a new ballot, and the tombstone would never be old enough to be removed.
      */
-    private void sweep() {
-        for (int shard = 0; shard < ConflictRecord.SHARDS; shard++) {
-            if (owns(shard)) {
-                sweep(shard, null);
-            }
-        }
-    }
-
-    private boolean owns(int shard) {
-        return node.views()
-                .ownership()
-                .filter(known -> {
-                    int partition = known.newest().ring().partitionOf(ConflictRecord.CONFLICTS, shard);
-                    return known.ownerSets(partition).stream()
-                            .anyMatch(owners -> owners.contains(node.rpc().self()));
-                })
-                .isPresent();
-    }
-
-    private void sweep(int shard, @Nullable String after) {
-        long expiredMillis =
-                node.loop().time().millis() - node.limits().conflictRetention().toMillis();
-        node.loop()
-                .when(
-                        node.store()
-                                .read(tables ->
-                                        tables.registers(ConflictRecord.CONFLICTS, shard, "", after, SWEEP_BATCH)),
-                        (rows, failure) -> {
-                            if (rows != null) {
-                                rows.forEach(row -> dropIfExpired(row, expiredMillis));
-                                if (rows.size() == SWEEP_BATCH) {
-                                    sweep(shard, rows.get(rows.size() - 1).key().key());
-                                }
-                            }
-                        });
-    }
-
-    private void dropIfExpired(RegisterRow row, long expiredMillis) {
+    private CompletableFuture<?> dropIfExpired(RegisterRow row) {
         RegisterValue value = RegisterValue.decode(row.value());
-        if (value.absent() || value.millis() > expiredMillis) {
-            return;
+        long ageMillis = node.loop().time().millis() - value.millis();
+        if (ageMillis < node.limits().conflictRetention().toMillis()
+                || !node.views()
+                        .ownersOf(row.key())
+                        .owners()
+                        .contains(node.rpc().self())) {
+            return CompletableFuture.completedFuture(false);
         }
-        ConflictRecord record = ConflictRecord.fromBytes(value.payload());
         RegisterKey file = ConflictRecord.fileOf(row.key().key());
-        drop(file.bucket(), file.key(), record.loser().id()).whenComplete((dropped, failure) -> {
-            if (failure != null) {
-                log.debug(
-                        "conflict {} is over and cannot be ended yet: {}",
-                        row.key().key(),
-                        failure.toString());
-            }
-        });
+        return drop(
+                        file.bucket(),
+                        file.key(),
+                        ConflictRecord.fromBytes(value.payload()).loser().id())
+                .exceptionally(failure -> {
+                    log.debug(
+                            "conflict {} is over and cannot be ended yet: {}",
+                            row.key().key(),
+                            failure.toString());
+                    return false;
+                });
     }
 }

@@ -14,16 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads the current version of a register. Thread-safe. */
-final class CurrentVersionReader {
-    private final NodeContext node;
-    private final ManifestCatchUp manifestCatchUp;
-    private final SeenVersions seen;
-
-    CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, SeenVersions seen) {
-        this.node = node;
-        this.manifestCatchUp = manifestCatchUp;
-        this.seen = seen;
-    }
+record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, SeenVersions seen) {
 
     CompletableFuture<RegisterValue> read(RegisterKey key, Consistency consistency, Duration timeout) {
         return consistency == Consistency.LOCAL ? local(key) : newest(key, timeout);

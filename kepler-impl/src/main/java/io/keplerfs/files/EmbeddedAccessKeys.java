@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.Durability;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -165,7 +164,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     }
 
     private CompletableFuture<ChangeResult.Done> commit(String id, VersionId version, Change change) {
-        return services.committer().commit(registerOf(id), version, false, change, Durability.QUORUM, TIMEOUT);
+        return services.committer().commit(registerOf(id), version, change, TIMEOUT);
     }
 
     private Instant now() {

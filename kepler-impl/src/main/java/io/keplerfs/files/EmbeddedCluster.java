@@ -3,7 +3,6 @@ package io.keplerfs.files;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
-import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -160,13 +159,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     /** Changes the bucket's register, and caches its new value. */
     private CompletableFuture<Void> change(String name, VersionId version, Change change) {
         return services.committer()
-                .commit(
-                        BucketRecord.registerOf(name),
-                        version,
-                        false,
-                        change,
-                        Durability.QUORUM,
-                        PutOptions.DEFAULT_TIMEOUT)
+                .commit(BucketRecord.registerOf(name), version, change, PutOptions.DEFAULT_TIMEOUT)
                 .thenAccept(done -> services.buckets().remember(name, done.value()));
     }
 

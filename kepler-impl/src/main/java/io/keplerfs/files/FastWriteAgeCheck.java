@@ -18,19 +18,13 @@ import java.util.OptionalLong;
  * setting "fast writes since"     long since | long stamp     of the first fast write in the membership that began in that epoch
  * </pre>
  */
-final class FastWriteAgeCheck {
+record FastWriteAgeCheck(NodeContext node) {
     private static final String SETTING = "fast writes since";
 
     private record FirstWrite(long since, long firstStamp) {
         static Optional<FirstWrite> of(Store.Snapshot tables) {
             return tables.setting(SETTING).map(WireReader::new).map(in -> new FirstWrite(in.int64(), in.int64()));
         }
-    }
-
-    private final NodeContext node;
-
-    FastWriteAgeCheck(NodeContext node) {
-        this.node = node;
     }
 
     /** Called in the transaction of a fast write. */

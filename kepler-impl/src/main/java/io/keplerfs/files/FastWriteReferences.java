@@ -5,6 +5,7 @@ import io.keplerfs.replication.UploadRetention;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,10 +54,7 @@ final class FastWriteReferences implements UploadRetention {
         if (loaded && !candidates.contains(upload)) {
             return false;
         }
-        boolean isPending = tables.pendingWrites((String) null).stream()
-                .anyMatch(pending -> of(RegisterValue.decode(pending.value()))
-                        .filter(upload::equals)
-                        .isPresent());
+        boolean isPending = uploadsIn(tables).contains(upload);
         if (!isPending) {
             candidates.remove(upload);
         }
@@ -68,5 +66,12 @@ final class FastWriteReferences implements UploadRetention {
         return value.absent() || !Manifest.of(value).hasChunks()
                 ? Optional.empty()
                 : Optional.of(Manifest.of(value).upload());
+    }
+
+    /** The uploads of all pending writes. */
+    static List<VersionId> uploadsIn(Store.Snapshot tables) {
+        return tables.pendingWrites((String) null).stream()
+                .flatMap(pending -> of(RegisterValue.decode(pending.value())).stream())
+                .toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.GetOptions;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.HybridClock;
@@ -23,19 +24,9 @@ import org.slf4j.LoggerFactory;
  * one. The chunks are still here, because a node keeps those of its own pending writes. Those of a former cluster may be on
  * other nodes ({@link FormerClusterFiles#mayNeed}). Thread-safe.
  */
-final class FastWriteReupload {
+record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReferences uploads) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(FastWriteReupload.class);
-
-    private final NodeContext node;
-    private final HybridClock clock;
-    private final FastWriteReferences uploads;
-
-    FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReferences uploads) {
-        this.node = node;
-        this.clock = clock;
-        this.uploads = uploads;
-    }
 
     boolean isNeeded(Manifest manifest) {
         return manifest.hasChunks()
@@ -67,7 +58,7 @@ final class FastWriteReupload {
                                     ownership,
                                     Priority.UNDER_REPLICATED,
                                     "fast write that waited too long",
-                                    hints -> pinAll(pin, hints, 0)))
+                                    hints -> pinAll(pin, hints)))
                     .thenCompose(pinned -> node.store().write(tables -> replace(tables, row, pin)))
                     .thenApply(replaced -> {
                         if (!replaced) {
@@ -88,22 +79,20 @@ final class FastWriteReupload {
      * Pins the chunks here and queues their hints, some in each transaction. If the write is overwritten meanwhile, the check
      * of old references releases them.
      */
-    private CompletableFuture<Void> pinAll(Pin pin, List<QueueRow> hints, int from) {
-        if (from >= hints.size()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        int to = Math.min(hints.size(), from + ReplicationQueue.ADDED_TOGETHER);
-        return node.store()
-                .write(tables -> {
-                    for (QueueRow hint : hints.subList(from, to)) {
-                        if (tables.chunk(ChunkHandoff.chunkOf(hint)).isPresent()) {
-                            tables.pin(ChunkHandoff.chunkOf(hint), pin);
-                        }
-                        tables.enqueue(hint);
-                    }
-                    return true;
-                })
-                .thenCompose(pinned -> pinAll(pin, hints, to));
+    private CompletableFuture<Void> pinAll(Pin pin, List<QueueRow> hints) {
+        return node.loop()
+                .forEach(
+                        Lists.partition(hints, ReplicationQueue.ADDED_TOGETHER),
+                        some -> node.store().write(tables -> pin(tables, pin, some)));
+    }
+
+    private static boolean pin(Store.Transaction tables, Pin pin, List<QueueRow> hints) {
+        hints.stream()
+                .map(ChunkHandoff::chunkOf)
+                .filter(chunk -> tables.chunk(chunk).isPresent())
+                .forEach(chunk -> tables.pin(chunk, pin));
+        hints.forEach(tables::enqueue);
+        return true;
     }
 
     private boolean replace(Store.Transaction tables, PendingWriteRow row, Pin pin) {

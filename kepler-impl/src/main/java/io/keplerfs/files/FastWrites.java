@@ -462,13 +462,6 @@ final class FastWrites {
                     forgetKeyIfIdle(tables, pending.key());
                     return null;
                 })
-                .handle((removed, failure) -> {
-                    if (failure != null) {
-                        throw new IllegalStateException(
-                                "a delivered fast write cannot be removed", CompletionFailures.unwrap(failure));
-                    }
-                    uploads.remove(pending);
-                    return null;
-                });
+                .thenRun(() -> uploads.remove(pending));
     }
 }

@@ -218,6 +218,7 @@ record FileWriter(
                                 options.isRetry(),
                                 condition.delete(WriteTime.now(node.loop()), existed),
                                 options.durability(),
+                                BallotWindow.ANY,
                                 options.timeout())
                         .thenCompose(done -> noteOverwritten(record.registerOf(bucket, key), done)))
                 .thenApply(done -> existed.get());

@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.Durability;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.RegisterValue;
@@ -206,7 +205,7 @@ final class FormerClusterFiles {
                 ? new Change.Write(payload, false)
                 : (Change.Decision) new Change.Keep();
         return node.newId()
-                .thenCompose(id -> committer.commit(key, id, false, change, Durability.QUORUM, TIMEOUT))
+                .thenCompose(id -> committer.commit(key, id, change, TIMEOUT))
                 .thenApply(done -> done.value());
     }
 }

@@ -48,7 +48,7 @@ final class ManifestCatchUp {
     private CompletableFuture<Void> deliver(QueueRow task) {
         RegisterKey key = new WireReader(task.id()).register();
         // This node's own copy may be older than the value that the owner lacks.
-        return newest(key)
+        return node.readRegister(key)
                 .thenCompose(found -> found.ballot().isZero()
                         ? CompletableFuture.completedFuture(null)
                         : offer(key, found, task.target()));
@@ -69,14 +69,5 @@ final class ManifestCatchUp {
     private static CompletableFuture<Void> retryLater(WriteFateResult result) {
         return CompletableFuture.failedFuture(
                 new IllegalStateException("the owner had promised something newer: " + result));
-    }
-
-    private CompletableFuture<ReadResult.Value> newest(RegisterKey key) {
-        return node.registers()
-                .read(key, TIMEOUT)
-                .thenCompose(result -> result instanceof ReadResult.Value found
-                        ? CompletableFuture.completedFuture(found)
-                        : CompletableFuture.failedFuture(
-                                new IllegalStateException("the owners of " + key + " do not answer")));
     }
 }

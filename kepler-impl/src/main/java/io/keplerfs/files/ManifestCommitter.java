@@ -19,32 +19,19 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Makes a value the newest of its register, and turns the result into the outcome that callers are promised. Thread-safe. */
-final class ManifestCommitter {
-    private final NodeContext node;
-    private final ManifestCatchUp manifestCatchUp;
+record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
 
-    ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
-        this.node = node;
-        this.manifestCatchUp = manifestCatchUp;
+    /** Commits the first attempt to change a record of a reserved bucket, on a majority. */
+    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId version, Change change, Duration timeout) {
+        return commit(key, version, false, change, Durability.QUORUM, BallotWindow.ANY, timeout);
     }
 
     /**
-     * Commits a change under any ballot.
+     * Commits a change under these ballots.
      *
      * @param mayHaveBeenSent whether this or another node has tried the same write before
      * @return fails with the public exception type of the outcome
      */
-    CompletableFuture<ChangeResult.Done> commit(
-            RegisterKey key,
-            VersionId version,
-            boolean mayHaveBeenSent,
-            Change change,
-            Durability durability,
-            Duration timeout) {
-        return commit(key, version, mayHaveBeenSent, change, durability, BallotWindow.ANY, timeout);
-    }
-
-    /** As above, but only under these ballots. */
     CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key,
             VersionId version,

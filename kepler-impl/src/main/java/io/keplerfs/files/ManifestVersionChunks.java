@@ -1,15 +1,12 @@
 package io.keplerfs.files;
 
 import io.keplerfs.GetOptions;
-import io.keplerfs.UnavailableException;
-import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.VersionChunks;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.wire.MalformedMessageException;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -17,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /** Lists the chunks of files and of the losers of conflicts, from their manifests. Thread-safe. */
 record ManifestVersionChunks(NodeContext node) implements VersionChunks {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
     private static final Logger log = LoggerFactory.getLogger(ManifestVersionChunks.class);
 
     @Override
@@ -41,15 +38,10 @@ record ManifestVersionChunks(NodeContext node) implements VersionChunks {
         }
     }
 
-    /** Reads without a trace: the writer of a fast write through this node has not seen what the audit has. */
     private CompletableFuture<Boolean> isCurrent(RegisterKey key, Pin pin) {
-        return node.registers()
-                .read(key, TIMEOUT)
-                .thenCompose(result -> result instanceof ReadResult.Value found
-                        ? CompletableFuture.completedFuture(ChunkedVersion.in(key, found.value())
-                                .map(ChunkedVersion::pin)
-                                .equals(Optional.of(pin)))
-                        : CompletableFuture.failedFuture(
-                                new UnavailableException("the owners of " + key + " do not answer")));
+        return node.readRegister(key)
+                .thenApply(found -> ChunkedVersion.in(key, found.value())
+                        .map(ChunkedVersion::pin)
+                        .equals(Optional.of(pin)));
     }
 }

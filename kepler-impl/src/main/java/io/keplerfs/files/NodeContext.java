@@ -1,11 +1,16 @@
 package io.keplerfs.files;
 
+import com.google.common.base.Preconditions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ListResult;
+import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.Registers;
+import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.repair.Pages;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.ChunkWriter;
@@ -13,6 +18,8 @@ import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
@@ -56,6 +63,10 @@ public record NodeContext(
         Workers workers,
         Limits limits,
         ApplicationCalls calls) {
+    /** For each request of work that no client waits for. */
+    private static final Duration BACKGROUND_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final int PAGE = 100;
     private static final Duration CHECK_DISK = Duration.ofSeconds(1);
 
     /**
@@ -94,6 +105,36 @@ public record NodeContext(
     /** A new version id. Thread-safe. */
     CompletableFuture<VersionId> newId() {
         return registers.newVersion();
+    }
+
+    /** Reads a register from a majority, for background work. Fails so that the queue backs off. Thread-safe. */
+    CompletableFuture<ReadResult.Value> readRegister(RegisterKey key) {
+        return registers.read(key, BACKGROUND_TIMEOUT).thenApply(result -> answer(ReadResult.Value.class, result));
+    }
+
+    /** The same with a full round, after which no message with a lower ballot can commit the write any more. */
+    CompletableFuture<WriteFateResult.Resolved> resolve(RegisterKey key, VersionId write, BallotWindow window) {
+        return registers
+                .resolve(key, write, window, BACKGROUND_TIMEOUT)
+                .thenApply(result -> answer(WriteFateResult.Resolved.class, result));
+    }
+
+    private static <T> T answer(Class<T> success, Object result) {
+        Preconditions.checkState(success.isInstance(result), "too few owners answer: %s", result);
+        return success.cast(result);
+    }
+
+    /** Works on this node's live registers in the buckets with this prefix, some at a time and on the loop. */
+    CompletableFuture<Void> forEachPage(String bucketPrefix, Function<List<RegisterRow>, CompletableFuture<?>> work) {
+        RegisterKey first = new RegisterKey(bucketPrefix, 0, "");
+        return Pages.<RegisterRow, RegisterKey>forEach(
+                loop,
+                PAGE,
+                RegisterRow::key,
+                cursor -> read(tables -> tables.registersAfter(cursor == null ? first : cursor, PAGE).stream()
+                        .takeWhile(row -> row.key().bucket().startsWith(bucketPrefix))
+                        .toList()),
+                rows -> work.apply(rows.stream().filter(RegisterRow::live).toList()));
     }
 
     /** Reads the tables of this node. Fails with {@link UnavailableException}. Thread-safe. */

@@ -17,20 +17,10 @@ import org.slf4j.LoggerFactory;
  * Cleans up after uploads in parts, once an hour. It settles completions whose node has died, removes expired records, and deletes
  * parts whose upload has ended. Each register is swept by the first of its owners that is up. Confined to the loop.
  */
-final class PartSweep {
+record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final int PAGE = 100;
+
     private static final Logger log = LoggerFactory.getLogger(PartSweep.class);
-
-    private final NodeContext node;
-    private final PartUploadRecords records;
-    private final Parts parts;
-
-    PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
-        this.node = node;
-        this.records = records;
-        this.parts = parts;
-    }
 
     /** The first sweep comes early, so that a node that restarts often sweeps too. */
     void start() {
@@ -38,41 +28,28 @@ final class PartSweep {
     }
 
     private void sweepAfter(Duration delay) {
-        node.loop().schedule(delay, () -> sweepFrom(new RegisterKey(PartUploadName.PARTS, 0, "")));
+        node.loop()
+                .elapsed(delay)
+                .thenCompose(due -> node.forEachPage(PartUploadName.PARTS, this::sweep))
+                .thenCompose(swept -> node.forEachPage(PartUploadName.RECORDS, this::sweep))
+                .whenComplete((swept, failure) -> sweepAfter(records.hour()));
     }
 
-    /** Reserved buckets come first in the order of registers, and among them parts come before records. */
-    private void sweepFrom(RegisterKey cursor) {
-        node.loop().when(node.read(tables -> tables.registersAfter(cursor, PAGE)), (rows, failure) -> {
-            if (rows == null || rows.isEmpty() || !cursor.bucket().startsWith("$")) {
-                sweepAfter(records.hour());
-                return;
-            }
-            List<RegisterKey> own = rows.stream()
-                    .filter(row -> row.live() && isOwnTurn(row.key()))
-                    .map(RegisterRow::key)
-                    .toList();
-            Map<PartUploadName, List<RegisterKey>> byUpload = own.stream()
-                    .collect(Collectors.groupingBy(PartUploadName::of, LinkedHashMap::new, Collectors.toList()));
-            node.loop()
-                    .when(
-                            node.loop()
-                                    .forEach(
-                                            List.copyOf(byUpload.entrySet()),
-                                            upload -> sweep(upload.getKey(), upload.getValue())),
-                            (swept, never) ->
-                                    sweepFrom(rows.get(rows.size() - 1).key()));
-        });
+    private CompletableFuture<Void> sweep(List<RegisterRow> rows) {
+        Map<PartUploadName, List<RegisterKey>> byUpload = rows.stream()
+                .map(RegisterRow::key)
+                .filter(this::isOwnTurn)
+                .collect(Collectors.groupingBy(PartUploadName::of, LinkedHashMap::new, Collectors.toList()));
+        return node.loop()
+                .forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
     }
 
     private boolean isOwnTurn(RegisterKey key) {
-        return (PartUploadName.isPart(key) || PartUploadName.isRecord(key))
-                && !key.key().isEmpty()
-                && node.views().ownersOf(key).sets().stream()
-                        .flatMap(List::stream)
-                        .filter(node.rpc()::reachable)
-                        .findFirst()
-                        .equals(Optional.of(node.rpc().self()));
+        return node.views().ownersOf(key).sets().stream()
+                .flatMap(List::stream)
+                .filter(node.rpc()::reachable)
+                .findFirst()
+                .equals(Optional.of(node.rpc().self()));
     }
 
     private CompletableFuture<Void> sweep(PartUploadName name, List<RegisterKey> registers) {

@@ -3,7 +3,6 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.Durability;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartLayout;
@@ -37,26 +36,14 @@ import java.util.function.Predicate;
  * <p>The node that sets COMPLETING may commit the file only under the ballots of the next {@link #LONGEST_COMMIT}. If it dies, any
  * node resolves the file's register under a later ballot. After that the commit has happened, or it never will.
  */
-final class PartUploadRecords {
+record PartUploadRecords(
+        NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, ManifestCommitter committer) {
     /** A commit takes two fsyncs. Callers wait for a dead node this long, which is half their usual timeout. */
     static final Duration LONGEST_COMMIT = Duration.ofSeconds(15);
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(500);
     private static final int DAYS_OPEN = 7;
     private static final int DAYS_DONE = 2;
-
-    private final NodeContext node;
-    private final CurrentVersionReader versions;
-    private final BucketCatalog buckets;
-    private final ManifestCommitter committer;
-
-    PartUploadRecords(
-            NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, ManifestCommitter committer) {
-        this.node = node;
-        this.versions = versions;
-        this.buckets = buckets;
-        this.committer = committer;
-    }
 
     /** @param unique a new id. The upload gets its hash, which tells nothing about the next id */
     CompletableFuture<PartUploadName> create(
@@ -164,7 +151,7 @@ final class PartUploadRecords {
     /** Every failure counts as unavailable, because the other outcomes would seem to be about the file. */
     private CompletableFuture<Void> write(PartUploadName name, Change change, Duration timeout) {
         return node.newId()
-                .thenCompose(id -> committer.commit(name.record(), id, false, change, Durability.QUORUM, timeout))
+                .thenCompose(id -> committer.commit(name.record(), id, change, timeout))
                 .thenAccept(done -> {})
                 .exceptionallyCompose(failure -> failedFuture(new UnavailableException(
                         CompletionFailures.unwrap(failure) instanceof PreconditionFailedException

@@ -30,22 +30,8 @@ import java.util.function.Supplier;
  * Stores, lists and deletes the parts of uploads. A part is an ordinary file in a reserved bucket, so repair and collection treat it
  * like any other. It is never inline, and its metadata holds its tag. Thread-safe.
  */
-final class Parts {
+record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, FileJoiner joiner, Lister lister) {
     private static final String TAG = "tag";
-
-    private final NodeContext node;
-    private final PartUploadRecords records;
-    private final FileWriter writer;
-    private final FileJoiner joiner;
-    private final Lister lister;
-
-    Parts(NodeContext node, PartUploadRecords records, FileWriter writer, FileJoiner joiner, Lister lister) {
-        this.node = node;
-        this.records = records;
-        this.writer = writer;
-        this.joiner = joiner;
-        this.lister = lister;
-    }
 
     CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
         RegisterKey part = name.part(number);

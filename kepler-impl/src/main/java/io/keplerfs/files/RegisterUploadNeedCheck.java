@@ -1,8 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.register.ReadResult;
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
@@ -34,38 +31,26 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
 
     /** Most uploads are needed, and a read proves that without an fsync. */
     private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
-        return node.registers().read(key, TIMEOUT).thenCompose(result -> {
-            if (!(result instanceof ReadResult.Value found)) {
-                return CompletableFuture.completedFuture(Verdict.UNKNOWN);
-            }
-            return Manifest.isOf(found.value(), upload)
-                    ? CompletableFuture.completedFuture(Verdict.NEEDED)
-                    : resolve(key, upload);
-        });
+        return node.readRegister(key)
+                .thenCompose(found -> Manifest.isOf(found.value(), upload)
+                        ? CompletableFuture.completedFuture(Verdict.NEEDED)
+                        : resolve(key, upload));
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
         var window = UploadIdGenerator.sealBallots(
                 upload, node.limits().longestUpload(), node.loop().time().millis());
-        return node.registers().resolve(key, upload, window, TIMEOUT).thenCompose(result -> {
-            if (!(result instanceof WriteFateResult.Resolved resolved)) {
-                return CompletableFuture.completedFuture(Verdict.UNKNOWN);
-            }
-            return Manifest.isOf(resolved.current(), upload)
-                    ? CompletableFuture.completedFuture(Verdict.NEEDED)
-                    : conflicts.keepsUpload(key, upload).thenApply(kept -> kept ? Verdict.NEEDED : Verdict.NOT_NEEDED);
-        });
+        return node.resolve(key, upload, window)
+                .thenCompose(resolved -> Manifest.isOf(resolved.current(), upload)
+                        ? CompletableFuture.completedFuture(true)
+                        : conflicts.keepsUpload(key, upload))
+                .thenApply(needed -> needed ? Verdict.NEEDED : Verdict.NOT_NEEDED);
     }
 
     @Override
     public Predicate<VersionId> neededHere(Store.Snapshot tables) {
         Set<VersionId> needed = new HashSet<>(uploads.ids());
-        tables.pendingWrites((String) null).forEach(pending -> {
-            RegisterValue value = RegisterValue.decode(pending.value());
-            if (!value.absent()) {
-                needed.add(Manifest.of(value).upload());
-            }
-        });
+        needed.addAll(FastWriteReferences.uploadsIn(tables));
         return upload -> needed.contains(upload) || FormerClusterFiles.mayNeed(node, upload);
     }
 }

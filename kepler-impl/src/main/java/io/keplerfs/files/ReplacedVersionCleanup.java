@@ -5,10 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.collect.Sets;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.register.ReadResult;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.ReplacedValueListener;
-import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.replication.UploadState;
 import io.keplerfs.rpc.Rpc;
@@ -112,14 +111,10 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
                             return completedFuture(null);
                         }
                         boolean decided = !states.values().stream().allMatch(UploadState.UNKNOWN::equals);
-                        return node.registers().read(task.file(), TIMEOUT).thenCompose(result -> {
-                            if (!(result instanceof ReadResult.Value found)) {
-                                return noAnswer();
-                            }
-                            return decided || found.value().descendsFrom(task.version())
-                                    ? conclude(found.value(), owners)
-                                    : completedFuture(null);
-                        });
+                        return node.readRegister(task.file())
+                                .thenCompose(found -> decided || found.value().descendsFrom(task.version())
+                                        ? conclude(found.value(), owners)
+                                        : completedFuture(null));
                     });
         }
 
@@ -130,11 +125,9 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
             Set<NodeId> holders = Sets.union(owners, Set.of(node.rpc().self()));
             return services.buckets()
                     .requireEvenDeleted(file.bucket(), TIMEOUT)
-                    .thenCompose(bucket -> node.registers()
-                            .resolve(bucket.registerOf(file.bucket(), file.key()), task.upload(), TIMEOUT))
-                    .thenCompose(result -> result instanceof WriteFateResult.Resolved resolved
-                            ? conclude(resolved.current(), holders)
-                            : noAnswer());
+                    .thenCompose(bucket ->
+                            node.resolve(bucket.registerOf(file.bucket(), file.key()), task.upload(), BallotWindow.ANY))
+                    .thenCompose(resolved -> conclude(resolved.current(), holders));
         }
 
         private CompletableFuture<Void> conclude(RegisterValue current, Set<NodeId> holders) {
@@ -147,10 +140,6 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
                     .keepsUpload(task.file(), task.version(), task.upload())
                     .thenCompose(kept ->
                             kept ? completedFuture(null) : node.chunkHandoff().release(task.upload(), holders));
-        }
-
-        private CompletableFuture<Void> noAnswer() {
-            return failedFuture(new IllegalStateException("the owners of " + task.file() + " do not answer"));
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Works through rows page by page. */
-final class Pages {
+public final class Pages {
     private Pages() {}
 
     /**
@@ -15,7 +15,7 @@ final class Pages {
      *
      * @param read gets the cursor of the last row before its page, null at first
      */
-    static <T, C> CompletableFuture<Void> forEach(
+    public static <T, C> CompletableFuture<Void> forEach(
             Loop loop,
             int size,
             Function<T, C> cursorOf,

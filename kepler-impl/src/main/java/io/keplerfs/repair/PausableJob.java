@@ -6,7 +6,7 @@ import io.keplerfs.values.JobProgress;
 public interface PausableJob {
     JobProgress progress();
 
-    /** Begins a round now, before it is due, and ends a pause. Does nothing while a round is running. */
+    /** Begins a round now, before it is due, and ends a pause. Does nothing while such a round is running. */
     void startNow();
 
     /** Begins nothing more until it is resumed. Work that is already running may end. A restart ends the pause. */

@@ -6,7 +6,6 @@ import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
 import io.keplerfs.view.ViewMember;
@@ -16,8 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Groups the parts of a node that its repair jobs share.
@@ -41,12 +38,6 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
     /** Whether this view is still the current one and no ownership is moving. */
     boolean isSettled(View view) {
         return settledView().filter(now -> now.epoch() == view.epoch()).isPresent();
-    }
-
-    /** Has every member release the references of an upload that no version needs. */
-    CompletableFuture<Void> releaseEverywhere(VersionId upload) {
-        return handoff.release(
-                upload, views.ownership().map(Ownership::allMembers).orElse(Set.of()));
     }
 
     /** The nodes that must hold a copy of the chunk in this view. */

@@ -1,22 +1,21 @@
 package io.keplerfs.repair;
 
+import com.google.common.base.Throwables;
+import com.google.common.collect.Comparators;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.repair.CopyRecovery.Outcome;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.values.JobProgress;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.RepairJob;
+import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A chunk without a good copy on any node stays in quarantine and is reported in every round.
  */
-public final class Scrub implements PausableJob {
+public final class Scrub extends PeriodicWalk<ChunkId> {
     /** Keeps a round over a few files from lasting two weeks. */
     static final long MIN_BYTES_PER_SECOND = 256 * 1024;
     /** Limit for rounds that begin by themselves, even if the operator allows more. */
@@ -40,7 +39,6 @@ public final class Scrub implements PausableJob {
     /** Between two chunks of any size. */
     private static final Duration MIN_PAUSE = Duration.ofMillis(5);
 
-    private static final Duration SAVE_EVERY = Duration.ofSeconds(10);
     /** Retry interval after the store refused, and interval between checks whether a round is due. */
     private static final Duration CHECK_EVERY = Duration.ofMinutes(1);
 
@@ -49,34 +47,14 @@ public final class Scrub implements PausableJob {
     /** After this wait for a queue that makes no progress, the scrub continues with the rest of the disk. */
     private static final Duration MAX_QUEUE_WAIT = Duration.ofDays(1);
 
-    private static final int PAGE = 256;
     private static final Logger log = LoggerFactory.getLogger(Scrub.class);
 
-    private final Loop loop;
-    private final Store store;
     private final Function<ChunkRow, CompletableFuture<Outcome>> recovery;
-
-    private final Duration roundEvery;
     private final LongSupplier bytesPerSecond;
-    private final Deque<ChunkRow> page = new ArrayDeque<>();
 
-    private @Nullable ScrubProgress round;
-    private @Nullable Instant lastFinished;
     private long lostEverywhere;
     /** How often in a row one chunk has waited for the queue. */
     private long queueWaits;
-
-    private boolean started;
-    private boolean paused;
-    /** Whether a step is running or scheduled. */
-    private boolean busy;
-
-    private Loop.@Nullable Timer next;
-    private long savedNanos;
-    /** Start of the measurement behind the reported rate. */
-    private long measuredFromNanos;
-
-    private long measuredBytes;
 
     /** @param bytesPerSecond limit for repair traffic, which an operator can change */
     public Scrub(RepairContext node, RetentionTimes retention, LongSupplier bytesPerSecond) {
@@ -89,327 +67,128 @@ public final class Scrub implements PausableJob {
             Function<ChunkRow, CompletableFuture<Outcome>> recovery,
             Duration within,
             LongSupplier bytesPerSecond) {
-        this.loop = loop;
-        this.store = store;
+        super(RepairJob.SCRUB, loop, store, within.dividedBy(2), CHECK_EVERY);
         this.recovery = recovery;
-        this.roundEvery = within.dividedBy(2);
+
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Resumes the round of an earlier run, if there was one. Call once, on the loop. */
-    public void start() {
-        loop.when(store.read(tables -> tables.setting(ScrubProgress.SETTING)), (setting, failure) -> {
-            if (setting == null) {
-                log.debug("scrub: cannot read its progress, retrying: {}", String.valueOf(failure));
-                loop.schedule(CHECK_EVERY, this::start);
-                return;
-            }
-            if (round == null) {
-                round = setting.map(ScrubProgress::of).orElse(null);
-                savedNanos = loop.nanoTime();
-                resetMeasurement();
-            }
-            started = true;
-            scheduleStep(Duration.ZERO);
-        });
-    }
-
     @Override
-    public JobProgress progress() {
-        ScrubProgress now = round;
-        Store.Usage usage = store.usage();
-        boolean running = now != null && !now.ended();
-        JobProgress.State state =
-                paused ? JobProgress.State.PAUSED : running ? JobProgress.State.RUNNING : JobProgress.State.WAITING;
-        long chunks = now == null ? 0 : now.chunks();
-        long bytes = now == null ? 0 : now.bytes();
-        return new JobProgress(
-                RepairJob.SCRUB,
-                state,
-                chunks,
-                running ? Math.max(chunks, usage.chunks()) : chunks,
-                bytes,
-                running ? Math.max(bytes, usage.chunkBytes()) : bytes,
-                running && !paused ? measuredRate() : 0,
-                now == null ? 0 : now.found(),
-                Optional.ofNullable(lastFinished));
-    }
-
-    private long measuredRate() {
-        long nanos = loop.nanoTime() - measuredFromNanos;
-        return nanos <= 0 ? 0 : (long) (measuredBytes * 1e9 / nanos);
-    }
-
-    /** Begins a full round as fast as the operator allows. It replaces a round that began by itself. */
-    @Override
-    public void startNow() {
-        ScrubProgress now = round;
-        if (now == null || now.ended() || !now.urgent()) {
-            beginRound(true);
-        }
-        resume();
-    }
-
-    @Override
-    public void pause() {
-        paused = true;
-        save();
-    }
-
-    @Override
-    public void resume() {
-        if (paused) {
-            paused = false;
-            resetMeasurement();
-        }
-        stepNow();
-    }
-
-    private void resetMeasurement() {
-        measuredFromNanos = loop.nanoTime();
-        measuredBytes = 0;
-    }
-
-    /** Runs the next step now if it is only waiting for its time. */
-    private void stepNow() {
-        if (next != null) {
-            next.cancel();
-            next = null;
-            busy = false;
-        }
-        if (started) {
-            scheduleStep(Duration.ZERO);
-        }
-    }
-
-    private void scheduleStep(Duration delay) {
-        if (!busy) {
-            busy = true;
-            next = loop.schedule(delay, () -> {
-                next = null;
-                step();
-            });
-        }
-    }
-
-    private void endStep(Duration delay) {
-        busy = false;
-        if (!paused) {
-            scheduleStep(delay);
-        }
-    }
-
-    private void step() {
-        if (paused) {
-            busy = false;
-            return;
-        }
-        ScrubProgress now = round;
-        if (now == null || (now.ended() && isDue(now))) {
-            beginRound(false);
-            endStep(Duration.ZERO);
-        } else if (now.ended()) {
-            endStep(CHECK_EVERY.compareTo(roundEvery) < 0 ? CHECK_EVERY : roundEvery);
-        } else if (page.isEmpty()) {
-            readPage(now);
-        } else {
-            check(page.remove(), now);
-        }
-    }
-
-    /** A clock that was set back must not delay the next round. */
-    private boolean isDue(ScrubProgress ended) {
-        long since = loop.time().millis() - ended.startedMillis();
-        return since < 0 || since >= roundEvery.toMillis();
-    }
-
-    private void beginRound(boolean urgent) {
-        round = ScrubProgress.begin(loop.time().millis(), urgent);
-        page.clear();
-        lostEverywhere = 0;
-        queueWaits = 0;
-        resetMeasurement();
-        save();
-    }
-
-    private void readPage(ScrubProgress now) {
-        loop.when(store.read(tables -> tables.chunksAfter(now.cursor(), PAGE)), (rows, failure) -> {
-            if (rows == null) {
-                log.debug("scrub: cannot read the tables, retrying: {}", String.valueOf(failure));
-                endStep(CHECK_EVERY);
-            } else if (isReplaced(now)) {
-                endStep(Duration.ZERO);
-            } else if (rows.isEmpty()) {
-                checkTables(now);
-            } else {
-                page.addAll(rows);
-                endStep(Duration.ZERO);
-            }
-        });
-    }
-
-    /** Whether the operator has begun a new round since this step started. */
-    private boolean isReplaced(ScrubProgress before) {
-        return !before.equals(round);
-    }
-
-    private void check(ChunkRow row, ScrubProgress now) {
+    CompletableFuture<Duration> step(Round round) {
+        ChunkId cursor = round.cursor;
         long beganNanos = loop.nanoTime();
-        switch (row.state()) {
-            case TRASH -> finishChunk(row, now, Cost.NOTHING, 0, beganNanos);
-            case QUARANTINE -> recover(row, now, beganNanos);
+        return loop.onLoop(store.read(tables -> tables.chunksAfter(cursor, 1)))
+                .thenCompose(next -> next.isEmpty() ? checkTables(round) : check(next.get(0), round))
+                .thenApply(cost -> Comparators.max(MIN_PAUSE, cost.minusNanos(loop.nanoTime() - beganNanos)));
+    }
+
+    /** Completes with the time that this chunk may take at the pace of the round. */
+    private CompletableFuture<Duration> check(ChunkRow row, Round round) {
+        return switch (row.state()) {
+            case TRASH -> CompletableFuture.completedFuture(hashed(row, 0, round));
+            case QUARANTINE -> recover(row, round);
             case LIVE ->
-                loop.when(store.readChunk(row.id(), 0, ByteBuffer.allocate(0), true), (whole, failure) -> {
-                    if (failure == null) {
-                        finishChunk(row, now, Cost.hashed(row), 0, beganNanos);
-                    } else if (store.failed().isPresent() || failure.getCause() instanceof RejectedExecutionException) {
-                        putBack(row, now, CHECK_EVERY); // says nothing about this chunk
-                    } else {
-                        recover(row, now, beganNanos);
+                loop.onLoop(store.readChunk(row.id(), 0, ByteBuffer.allocate(0), true))
+                        .thenApply(whole -> hashed(row, row.sizeBytes(), round))
+                        .exceptionallyCompose(failure -> isAboutTheStore(failure)
+                                ? CompletableFuture.failedFuture(failure)
+                                : recover(row, round));
+        };
+    }
+
+    private boolean isAboutTheStore(Throwable failure) {
+        return store.failed().isPresent() || Throwables.getRootCause(failure) instanceof RejectedExecutionException;
+    }
+
+    private Duration hashed(ChunkRow row, long bytes, Round round) {
+        round.passed(row.id(), 1, bytes, 0);
+        return Duration.ofSeconds(bytes).dividedBy(rate(round));
+    }
+
+    private CompletableFuture<Duration> recover(ChunkRow row, Round round) {
+        return loop.onLoop(recovery.apply(row).exceptionally(failure -> Outcome.RETRY_LATER))
+                .thenApply(outcome -> {
+                    if (outcome != Outcome.RETRY_LATER) {
+                        queueWaits = 0;
+                    } else if (queueWaits++ < MAX_QUEUE_WAIT.dividedBy(QUEUE_PAUSE)) {
+                        return QUEUE_PAUSE;
                     }
+                    boolean countedBefore = row.state() == ChunkRow.State.QUARANTINE && outcome == Outcome.NOT_NEEDED;
+                    if (outcome == Outcome.NOT_LOST || countedBefore) {
+                        return hashed(row, 0, round);
+                    }
+                    lostEverywhere =
+                            (round.found == 0 ? 0 : lostEverywhere) + (outcome == Outcome.LOST_EVERYWHERE ? 1 : 0);
+                    round.passed(row.id(), 1, 0, 1);
+                    // Another node may have hashed its copy for this one.
+                    return Duration.ofSeconds(row.sizeBytes()).dividedBy(maxRate(round));
                 });
-        }
-    }
-
-    private void recover(ChunkRow row, ScrubProgress now, long beganNanos) {
-        loop.when(recovery.apply(row), (outcome, failure) -> {
-            if (outcome == null || outcome == Outcome.RETRY_LATER) {
-                waitForQueue(row, now, beganNanos);
-                return;
-            }
-            queueWaits = 0;
-            if (outcome == Outcome.LOST_EVERYWHERE) {
-                lostEverywhere++;
-            }
-            if (outcome == Outcome.NOT_LOST || isKnownAndNotNeeded(row, outcome)) {
-                finishChunk(row, now, Cost.NOTHING, 0, beganNanos);
-            } else {
-                finishChunk(row, now, Cost.elsewhere(row), 1, beganNanos);
-            }
-        });
-    }
-
-    /** An earlier round has counted this damage. */
-    private static boolean isKnownAndNotNeeded(ChunkRow row, Outcome outcome) {
-        return row.state() == ChunkRow.State.QUARANTINE && outcome == Outcome.NOT_NEEDED;
-    }
-
-    private void waitForQueue(ChunkRow row, ScrubProgress now, long beganNanos) {
-        if (queueWaits * QUEUE_PAUSE.toNanos() < MAX_QUEUE_WAIT.toNanos()) {
-            queueWaits++;
-            putBack(row, now, QUEUE_PAUSE);
-        } else {
-            finishChunk(row, now, Cost.elsewhere(row), 1, beganNanos);
-        }
-    }
-
-    private void putBack(ChunkRow row, ScrubProgress before, Duration pause) {
-        if (isReplaced(before)) {
-            endStep(Duration.ZERO);
-        } else {
-            page.addFirst(row);
-            endStep(pause);
-        }
-    }
-
-    /**
-     * What checking one chunk cost.
-     *
-     * @param hashed bytes read from this disk
-     * @param elsewhere bytes that another node may have read for it
-     */
-    private record Cost(long hashed, long elsewhere) {
-        static final Cost NOTHING = new Cost(0, 0);
-
-        static Cost hashed(ChunkRow row) {
-            return new Cost(row.sizeBytes(), 0);
-        }
-
-        static Cost elsewhere(ChunkRow row) {
-            return new Cost(0, row.sizeBytes());
-        }
-    }
-
-    private void finishChunk(ChunkRow row, ScrubProgress before, Cost cost, int damages, long beganNanos) {
-        if (isReplaced(before)) {
-            endStep(Duration.ZERO);
-            return;
-        }
-        ScrubProgress now = before.passed(row.id(), cost.hashed(), damages);
-        round = now;
-        measuredBytes += cost.hashed();
-        if (loop.nanoTime() - savedNanos >= SAVE_EVERY.toNanos()) {
-            save();
-        }
-        long costNanos = (long) (cost.hashed() * 1e9 / rate(now) + cost.elsewhere() * 1e9 / maxRate(now));
-        long left = Math.max(MIN_PAUSE.toNanos(), costNanos - (loop.nanoTime() - beganNanos));
-        endStep(Duration.ofNanos(left));
     }
 
     /** Bytes per second that end the round in time. */
-    private long rate(ScrubProgress now) {
-        if (now.urgent()) {
-            return maxRate(now);
+    private long rate(Round round) {
+        if (round.urgent) {
+            return maxRate(round);
         }
         long leftMillis = Math.max(
-                1, now.startedMillis() + roundEvery.toMillis() - loop.time().millis());
-        long leftBytes = Math.max(0, store.usage().chunkBytes() - now.bytes());
+                1, round.startedMillis + roundEvery.toMillis() - loop.time().millis());
+        long leftBytes = Math.max(0, store.usage().chunkBytes() - round.bytes);
         // Rounds down below one byte per millisecond, where the minimum is higher anyway.
         long needed = leftBytes / leftMillis * 1000;
-        return Math.min(maxRate(now), Math.max(MIN_BYTES_PER_SECOND, needed));
+        return Math.min(maxRate(round), Math.max(MIN_BYTES_PER_SECOND, needed));
     }
 
     /** Lost copies are recovered at this rate too, because they must not wait for the end of the round. */
-    private long maxRate(ScrubProgress now) {
-        return now.urgent() ? bytesPerSecond.getAsLong() : Math.min(MAX_BYTES_PER_SECOND, bytesPerSecond.getAsLong());
+    private long maxRate(Round round) {
+        return round.urgent ? bytesPerSecond.getAsLong() : Math.min(MAX_BYTES_PER_SECOND, bytesPerSecond.getAsLong());
     }
 
-    private void checkTables(ScrubProgress now) {
-        loop.when(store.checkTables(), (damage, failure) -> {
+    private CompletableFuture<Duration> checkTables(Round round) {
+        return loop.onLoop(store.checkTables()).handle((damage, failure) -> {
             if (damage != null && damage.isPresent()) {
                 log.error("the tables of this node are damaged: {}", damage.get());
             } else if (failure != null) {
                 log.warn("the tables of this node could not be checked: {}", failure.toString());
             }
-            if (!isReplaced(now)) {
-                endRound(now);
-            }
-            endStep(Duration.ZERO);
+            endRound(round);
+            return Duration.ZERO;
         });
     }
 
-    private void endRound(ScrubProgress now) {
-        round = now.end();
-        lastFinished = Instant.ofEpochMilli(loop.wallMillis());
-        save();
-        if (now.chunks() == 0) {
+    private void endRound(Round round) {
+        round.end();
+        queueWaits = 0;
+        if (round.items == 0) {
             log.debug("scrub: no chunks");
-        } else if (now.found() == 0) {
-            log.info("scrub: {} chunks, {} bytes hashed, no damage found", now.chunks(), now.bytes());
+        } else if (round.found == 0) {
+            log.info("scrub: {} chunks, {} bytes hashed, no damage found", round.items, round.bytes);
         } else {
             log.warn(
                     "scrub: of {} chunks {} were damaged, missing or unreadable here, {} of them on every node; check this"
                             + " node's disk",
-                    now.chunks(),
-                    now.found(),
+                    round.items,
+                    round.found,
                     lostEverywhere);
         }
     }
 
-    private void save() {
-        ScrubProgress now = round;
-        savedNanos = loop.nanoTime();
-        if (now == null) {
-            return;
-        }
-        store.write(tables -> {
-                    tables.putSetting(ScrubProgress.SETTING, now.toBytes());
-                    return true;
-                })
-                .whenComplete((saved, failure) -> {
-                    if (failure != null) {
-                        log.debug("scrub: progress was not saved: {}", failure.toString());
-                    }
-                });
+    @Override
+    Size expected(Round round) {
+        return new Size(store.usage().chunks(), store.usage().chunkBytes());
+    }
+
+    @Override
+    long firstStartMillis() {
+        return -roundEvery.toMillis();
+    }
+
+    @Override
+    ChunkId readCursor(WireReader in) {
+        return in.chunk();
+    }
+
+    @Override
+    void writeCursor(WireWriter out, ChunkId cursor) {
+        out.chunk(cursor);
     }
 }

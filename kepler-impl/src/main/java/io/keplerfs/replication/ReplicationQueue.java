@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -193,7 +194,7 @@ public final class ReplicationQueue {
 
     /** Starts to deliver. Called once. */
     public void start() {
-        catchUp();
+        retryNow();
         look();
     }
 
@@ -215,24 +216,19 @@ public final class ReplicationQueue {
     }
 
     /**
-     * If the clock was set back while this node was down, tasks of earlier runs would be due in hours. So they become due now.
-     * So do tasks that wait after failures, because what this node knew about other nodes may have changed.
+     * Makes every task due now, whatever it waits for. A node does that at its start too: its clock may have been set back, and
+     * what it knew about other nodes may have changed.
      */
-    private void catchUp() {
-        loop.when(makeAllDue(), (done, failure) -> {
-            if (failure != null) {
-                log.debug("tasks of earlier runs keep their times for now: {}", failure.toString());
-                loop.schedule(CATCH_UP_AGAIN, this::catchUp);
-            } else {
-                deliverDue();
-            }
-        });
-    }
-
-    private CompletableFuture<Boolean> makeAllDue() {
-        return store.write(tables -> {
+    public void retryNow() {
+        CompletableFuture<Boolean> due = store.write(tables -> {
             tables.makeAllDue(nowMillis());
             return true;
+        });
+        loop.when(due, (done, failure) -> {
+            if (failure != null) {
+                loop.schedule(CATCH_UP_AGAIN, this::retryNow);
+            }
+            deliverDue();
         });
     }
 
@@ -279,11 +275,6 @@ public final class ReplicationQueue {
     /** Whether copies are paused. Thread-safe. */
     public boolean copiesPaused() {
         return copiesPaused;
-    }
-
-    /** Makes every task due now, whatever it waits for. */
-    public void retryNow() {
-        loop.when(makeAllDue(), (done, failure) -> deliverDue());
     }
 
     /**
@@ -431,14 +422,18 @@ public final class ReplicationQueue {
                 busyWithSmall.remove(target);
                 return;
             }
-            List<CompletableFuture<Boolean>> results =
-                    tasks.stream().map(this::deliver).toList();
-            loop.when(CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)), (all, storeFailure) -> {
-                busyWithSmall.remove(target);
-                if (results.stream().anyMatch(CompletableFuture::join)) {
-                    serveSmall(target);
-                }
-            });
+            afterAll(tasks.stream().map(this::deliver).toList(), target, busyWithSmall, this::serveSmall);
+        });
+    }
+
+    /** Frees the lane when all deliveries have ended. It goes on at once unless all have failed. */
+    private void afterAll(
+            List<CompletableFuture<Boolean>> results, NodeId target, Set<NodeId> busy, Consumer<NodeId> lane) {
+        loop.when(CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)), (all, never) -> {
+            busy.remove(target);
+            if (results.stream().anyMatch(CompletableFuture::join)) {
+                lane.accept(target);
+            }
         });
     }
 
@@ -463,7 +458,7 @@ public final class ReplicationQueue {
                     waitingForWindow.add(target);
                 }
             } else {
-                copy(target, admitted);
+                afterAll(admitted.stream().map(this::copy).toList(), target, busyWithCopies, this::serveCopies);
             }
         });
     }
@@ -488,24 +483,12 @@ public final class ReplicationQueue {
                 .orElse(List.of());
     }
 
-    private void copy(NodeId target, List<QueueRow> tasks) {
-        List<CompletableFuture<Boolean>> results = new ArrayList<>();
-        for (QueueRow task : tasks) {
-            CompletableFuture<Boolean> done = new CompletableFuture<>();
-            results.add(done);
-            loop.when(deliver(task), (delivered, storeFailure) -> {
-                window.release(task);
-                boolean succeeded = Boolean.TRUE.equals(delivered);
-                noteResult(target, task, succeeded);
-                done.complete(succeeded);
-                serveWaiting();
-            });
-        }
-        loop.when(CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)), (all, storeFailure) -> {
-            busyWithCopies.remove(target);
-            if (results.stream().anyMatch(CompletableFuture::join)) {
-                serveCopies(target);
-            }
+    private CompletableFuture<Boolean> copy(QueueRow task) {
+        return deliver(task).thenApply(succeeded -> {
+            window.release(task);
+            noteResult(task.target(), task, succeeded);
+            serveWaiting();
+            return succeeded;
         });
     }
 
@@ -528,7 +511,7 @@ public final class ReplicationQueue {
         }
     }
 
-    /** Completes with whether the task is done and removed. Never fails. */
+    /** Completes on the loop with whether the task is done and removed. Never fails. */
     private CompletableFuture<Boolean> deliver(QueueRow task) {
         inFlight.add(Identity.of(task));
         CompletableFuture<Boolean> done = new CompletableFuture<>();

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlantedReleaseBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            files/ReplacedVersionCleanup; return decided ||; return true ||; ChunkLifeCycleTest#aVersionThatIsCommittedAfterAnOwnerHasReplacedItKeepsItsChunks
+            files/ReplacedVersionCleanup; decided ||; true ||; ChunkLifeCycleTest#aVersionThatIsCommittedAfterAnOwnerHasReplacedItKeepsItsChunks
             files/ReplacedVersionCleanup; Manifest.isOf(current, task.upload()); false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
             files/ReplacedVersionCleanup; return dropped; return false; FastWriteStoriesTest#theChunksOfADroppedConflictAreCollectedWithinHours
             files/ConflictStore; Manifest.isOf(record.loser(), upload); false; ReleaseTest#theLoserOfAConflictIsKeptWhileItsOnlyCopyIsAway
