@@ -5,12 +5,14 @@ import static io.keplerfs.disk.PieceChecksums.PIECE_BYTES;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.disk.ChunkTable.StoredChunk;
+import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.wire.BufferPool;
 import io.keplerfs.wire.LentBuffer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -21,11 +23,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +63,7 @@ final class ChunkFiles {
      */
     void store(ChunkId id, ByteBuffer bytes) throws IOException {
         Path temporary = directory.temporaryChunks().resolve(id.toString());
-        boolean moved = false;
+
         try {
             try (Disk.Output out = disk.create(temporary)) {
                 out.writeUncached(bytes);
@@ -70,12 +71,11 @@ final class ChunkFiles {
             }
             Path folder = folders.durableFolderOf(id);
             disk.rename(temporary, fileOf(id));
-            moved = true;
+
             disk.forceDirectory(folder);
-        } finally {
-            if (!moved) {
-                Files.deleteIfExists(temporary);
-            }
+        } catch (IOException | RuntimeException failed) {
+            Files.deleteIfExists(temporary);
+            throw failed;
         }
     }
 
@@ -106,18 +106,15 @@ final class ChunkFiles {
             if (channel.size() != size) {
                 throw new DamagedCopyException("file has " + channel.size() + " bytes instead of " + size);
             }
-            if (verifyHash) {
-                Hasher hasher = Hashing.sha256().newHasher();
-                new PieceReader(channel, chunk, 0, size, hasher::putBytes).read(offset, into);
-                if (!ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
-                    throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
-                }
-            } else if (into.hasRemaining()) {
-                int end = Math.min(size, PieceChecksums.pieces(offset + into.remaining()) * PIECE_BYTES);
-                new PieceReader(channel, chunk, offset - offset % PIECE_BYTES, end, bytes -> {}).read(offset, into);
+            Hasher hasher = verifyHash ? Hashing.sha256().newHasher() : null;
+            if (verifyHash || into.hasRemaining()) {
+                readPieces(new OpenChunk(fileOf(id), channel, chunk, hasher), offset, into);
+            }
+            if (hasher != null && !ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
+                throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
             }
         } catch (NoSuchFileException missing) {
-            throw DamagedCopyException.missing();
+            throw new DamagedCopyException("file is missing");
         } catch (DamagedCopyException lost) {
             throw lost;
         } catch (IOException error) {
@@ -125,62 +122,56 @@ final class ChunkFiles {
         }
     }
 
-    /** Reads and checks the whole pieces from {@code start} up to {@code end}. */
-    private final class PieceReader {
-        private final FileChannel channel;
-        private final StoredChunk chunk;
-        private final int start;
-        private final int end;
-        private final Consumer<ByteBuffer> checked;
-
-        PieceReader(FileChannel channel, StoredChunk chunk, int start, int end, Consumer<ByteBuffer> checked) {
-            this.channel = channel;
-            this.chunk = chunk;
-            this.start = start;
-            this.end = end;
-            this.checked = checked;
+    /** Reads whole pieces. If the caller wants all their bytes, the disk writes straight into its buffer. */
+    private void readPieces(OpenChunk open, int offset, ByteBuffer into) throws IOException {
+        ChunkRow row = open.chunk.row();
+        int wantedEnd = offset + into.remaining();
+        int start = open.hasher != null ? 0 : offset - offset % PIECE_BYTES;
+        int pieces = PieceChecksums.pieces(open.hasher != null ? row.sizeBytes() : wantedEnd);
+        int end = Math.min(row.sizeBytes(), pieces * PIECE_BYTES);
+        // A caller that wants no bytes checks the disk, so the page cache must not answer.
+        boolean cached = end - start < DirectIo.MIN_BYTES
+                || (into.hasRemaining() && recentReads.noteAndIsPopular(row.id(), start));
+        if (into.remaining() == end - start) {
+            open.fill(into.slice(), start, cached);
+            return;
         }
-
-        /** Gives the caller its bytes. If it wants all of them, the disk writes straight into its buffer. */
-        void read(int offset, ByteBuffer into) throws IOException {
-            // A caller that wants no bytes checks the disk, so the page cache must not answer.
-            boolean cached = end - start < DirectIo.MIN_BYTES
-                    || (into.hasRemaining()
-                            && recentReads.noteAndIsPopular(chunk.row().id(), start));
-            if (into.remaining() == end - start) {
-                fill(into.slice(), start, cached);
-                return;
-            }
-            for (int at = start; at < end; at += WINDOW_BYTES) {
-                try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, end - at))) {
-                    fill(window.bytes(), at, cached);
-                    int from = Math.max(at, offset);
-                    int to = Math.min(at + WINDOW_BYTES, offset + into.remaining());
-                    if (from < to) {
-                        into.put(into.position() + from - offset, window.bytes(), from - at, to - from);
-                    }
+        for (int at = start; at < end; at += WINDOW_BYTES) {
+            try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, end - at))) {
+                open.fill(window.bytes(), at, cached);
+                int from = Math.max(at, offset);
+                int to = Math.min(at + WINDOW_BYTES, wantedEnd);
+                if (from < to) {
+                    into.put(into.position() + from - offset, window.bytes(), from - at, to - from);
                 }
             }
         }
+    }
 
-        private void fill(ByteBuffer bytes, int from, boolean cached) throws IOException {
-            int filled = cached ? 0 : DirectIo.read(fileOf(chunk.row().id()), from, bytes);
+    private record OpenChunk(
+            Path file,
+            FileChannel channel,
+            StoredChunk chunk,
+            @Nullable Hasher hasher) {
+        /** Checks each piece as soon as it is read, while it is still in the processor's cache. */
+        void fill(ByteBuffer bytes, int from, boolean cached) throws IOException {
+            int filled = cached ? 0 : DirectIo.read(file, from, bytes);
             for (int at = 0; at < bytes.limit(); at += PIECE_BYTES) {
                 ByteBuffer piece = bytes.slice(at, Math.min(PIECE_BYTES, bytes.limit() - at));
                 while (filled < at + piece.limit()) {
-                    int read = channel.read(
-                            bytes.slice(filled, Math.min(FileDisk.SLICE_BYTES, bytes.limit() - filled)),
-                            (long) from + filled);
-                    if (read < 0) {
+                    ByteBuffer slice = bytes.slice(filled, Math.min(FileDisk.SLICE_BYTES, bytes.limit() - filled));
+                    if (channel.read(slice, (long) from + filled) < 0) {
                         throw new DamagedCopyException("file became shorter while it was read");
                     }
-                    filled += read;
+                    filled += slice.position();
                 }
                 if (!chunk.checksums().match((from + at) / PIECE_BYTES, piece)) {
                     throw new DamagedCopyException("CRC-32C of bytes " + (from + at) + " to "
                             + (from + at + piece.limit()) + " does not match");
                 }
-                checked.accept(piece);
+                if (hasher != null) {
+                    hasher.putBytes(piece);
+                }
             }
         }
     }
@@ -218,11 +209,7 @@ final class ChunkFiles {
     /** Moves the file back from the trash. True when a file of that length is durably in place. */
     boolean untrash(ChunkId id, int sizeBytes) throws IOException {
         Path folder = folders.durableFolderOf(id);
-        try {
-            disk.rename(directory.trash().resolve(id.toString()), fileOf(id));
-        } catch (NoSuchFileException gone) {
-            log.debug("chunk {} is not in the trash", id);
-        }
+        moveIfThere(directory.trash().resolve(id.toString()), fileOf(id));
         if (!seemsComplete(id, sizeBytes)) {
             return false;
         }
@@ -244,13 +231,10 @@ final class ChunkFiles {
         }
     }
 
-    /** The bytes of a file without a row. Empty if it is too large for a chunk. */
-    Optional<ByteBuffer> readWhole(ChunkId id) throws UnreadableChunkException {
-        try (FileChannel channel = disk.open(fileOf(id))) {
-            if (channel.size() > Transport.MAX_BODY_BYTES) {
-                return Optional.empty();
-            }
-            return Optional.of(ByteBuffer.wrap(Channels.newInputStream(channel).readNBytes((int) channel.size())));
+    /** The bytes of a file without a row. Of a file that is too large for a chunk, one byte too many. */
+    ByteBuffer readWhole(ChunkId id) throws UnreadableChunkException {
+        try (InputStream in = Channels.newInputStream(disk.open(fileOf(id)))) {
+            return ByteBuffer.wrap(in.readNBytes(Transport.MAX_BODY_BYTES + 1));
         } catch (IOException error) {
             throw new UnreadableChunkException(id, error);
         }
@@ -270,10 +254,14 @@ final class ChunkFiles {
         } catch (IOException unwritten) {
             log.warn("the reason ({}) could not be written to {}: {}", reason, why, unwritten.toString());
         }
+        moveIfThere(fileOf(id), aside);
+    }
+
+    private void moveIfThere(Path from, Path to) throws IOException {
         try {
-            disk.rename(fileOf(id), aside);
+            disk.rename(from, to);
         } catch (NoSuchFileException gone) {
-            log.debug("chunk {} had no file to quarantine", id);
+            log.debug("there is no {} to move to {}", from, to);
         }
     }
 
@@ -293,9 +281,9 @@ final class ChunkFiles {
     }
 
     /** Deletes the damaged file and its reason. */
-    void deleteQuarantined(ChunkId id) throws IOException {
+    boolean deleteQuarantined(ChunkId id) throws IOException {
         Path aside = directory.quarantine().resolve(id.toString());
         Files.deleteIfExists(aside);
-        Files.deleteIfExists(Path.of(aside + REASON));
+        return Files.deleteIfExists(Path.of(aside + REASON));
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Striped;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.locks.Lock;
 
 /**
@@ -21,13 +22,7 @@ final class ChunkLocks {
     }
 
     <T> T holding(ChunkId chunk, Work<T> work) throws IOException {
-        Lock stripe = stripes.get(chunk);
-        stripe.lock();
-        try {
-            return work.done();
-        } finally {
-            stripe.unlock();
-        }
+        return holdingAll(List.of(chunk), work);
     }
 
     /** Takes the locks in the order of their stripes, so that two such calls cannot block each other for ever. */

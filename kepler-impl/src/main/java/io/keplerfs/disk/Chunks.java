@@ -1,6 +1,7 @@
 package io.keplerfs.disk;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import io.keplerfs.disk.ChunkTable.StoredChunk;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ChunkRow.State;
@@ -14,13 +15,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +62,6 @@ final class Chunks {
     private final MetadataDatabase metadata;
     private final ChunkFiles files;
     private final Trash trash;
-
     private final Disk disk;
     private final FailureLatch failure;
     private final LongSupplier wallMillis;
@@ -72,12 +71,8 @@ final class Chunks {
     /** The number of {@link MetadataDatabase#damagedRows} when they were last replaced. */
     private final AtomicLong handledDamage = new AtomicLong();
 
-    private Chunks(
-            DataDirectory directory,
-            MetadataDatabase metadata,
-            Disk disk,
-            FailureLatch failure,
-            LongSupplier wallMillis)
+    /** Checks that the chunks are mounted, and completes moves that a crash interrupted. */
+    Chunks(DataDirectory directory, MetadataDatabase metadata, Disk disk, FailureLatch failure, LongSupplier wallMillis)
             throws IOException {
         this.directory = directory;
         this.metadata = metadata;
@@ -86,24 +81,28 @@ final class Chunks {
         this.disk = disk;
         this.failure = failure;
         this.wallMillis = wallMillis;
+        countLiveChunks();
+        if (directory.openChunks(liveChunks.get(), disk)) {
+            recordLossOfAll(liveChunks.get());
+            countLiveChunks();
+        }
+        trash.reconcile();
     }
 
-    static Chunks open(
-            DataDirectory directory,
-            MetadataDatabase metadata,
-            Disk disk,
-            FailureLatch failure,
-            LongSupplier wallMillis)
-            throws IOException {
-        Chunks chunks = new Chunks(directory, metadata, disk, failure, wallMillis);
-        long expected =
-                metadata.read(snapshot -> snapshot.tables().chunks().usage(0)).chunks();
-        if (directory.openChunks(expected, disk)) {
-            chunks.recordLossOfAll(expected);
-        }
-        chunks.trash.reconcile();
-        chunks.countLiveChunks();
-        return chunks;
+    private void count(int chunks, int sizeBytes) {
+        liveChunks.addAndGet(chunks);
+        liveBytes.addAndGet((long) chunks * sizeBytes);
+    }
+
+    /** The caller holds the lock, so no change of this state is on its way to the disk. */
+    private Optional<ChunkRow> row(ChunkId id, State state) throws IOException {
+        return metadata.read(snapshot -> snapshot.tables(false).chunks().find(id))
+                .filter(row -> row.state() == state);
+    }
+
+    private void failStore(String why, @Nullable IOException cause) throws IOException {
+        failure.trip(why, new IOException(why, cause));
+        failure.check();
     }
 
     private void countLiveChunks() throws IOException {
@@ -145,8 +144,7 @@ final class Chunks {
         failure.check();
         Optional<String> missing = directory.missing();
         if (missing.isPresent()) {
-            failure.trip(missing.get(), new IOException(missing.get()));
-            failure.check();
+            failStore(missing.get(), null);
         }
     }
 
@@ -159,10 +157,7 @@ final class Chunks {
                     + actual + "; nothing was stored");
         }
         return locks.holding(id, () -> {
-            // Under the lock no change of this state is on its way to the disk.
-            boolean live = isLive(
-                    metadata.read(snapshot -> snapshot.tables(false).chunks().find(id))
-                            .orElse(null));
+            boolean live = row(id, State.LIVE).isPresent();
             boolean needed = !live || verifiedMillis(id) == UNVERIFIED || !files.seemsComplete(id, bytes.remaining());
             if (needed) {
                 store(id, bytes, live);
@@ -178,29 +173,27 @@ final class Chunks {
             throw new DiskFullException("disk full: " + usage.freeBytes() + " bytes free at " + directory.root()
                     + ", a chunk of " + size + " must leave " + usage.reserveBytes() + "; delete files or add disk");
         }
-        PieceChecksums checksums = PieceChecksums.of(bytes);
         boolean placed = false;
-        boolean recorded = false;
         try {
             files.store(id, bytes);
             placed = true;
-            metadata.writeNow(transaction -> {
-                transaction.writable().chunks().putLive(id, size, checksums, wallMillis.getAsLong());
-                return true;
-            });
-            recorded = true;
+            recordLive(id, bytes, wasLive);
         } catch (IOException failed) {
-            throw explain(failed, size);
-        } finally {
             // After a failed commit the row may exist after a restart, so the file stays.
-            if (placed && !recorded && !wasLive && failure.reason().isEmpty()) {
+            if (placed && !wasLive && failure.reason().isEmpty()) {
                 files.discard(id);
             }
+            throw explain(failed, size);
         }
-        if (!wasLive) {
-            liveChunks.incrementAndGet();
-            liveBytes.addAndGet(size);
-        }
+    }
+
+    private void recordLive(ChunkId id, ByteBuffer bytes, boolean wasLive) throws IOException {
+        PieceChecksums checksums = PieceChecksums.of(bytes);
+        metadata.writeNow(transaction -> {
+            transaction.writable().chunks().putLive(id, bytes.remaining(), checksums, wallMillis.getAsLong());
+            return true;
+        });
+        count(wasLive ? 0 : 1, bytes.remaining());
     }
 
     /**
@@ -264,11 +257,9 @@ final class Chunks {
         List<StoredChunk> samples =
                 metadata.read(snapshot -> snapshot.tables().chunks().liveAfter(new byte[0], MAX_SAMPLES));
         if (samples.size() >= MIN_SAMPLES && samples.stream().noneMatch(files::isReadable)) {
-            NodeFile.read(
-                    directory.root()); // throws if this process can open no file, which says nothing about the disk
-            failure.trip(
-                    "the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
-            failure.check();
+            // Throws if this process can open no file at all, which says nothing about the disk.
+            NodeFile.read(directory.root());
+            failStore("the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
         }
     }
 
@@ -308,35 +299,26 @@ final class Chunks {
             readCopy(id, offset, into, verifyHash);
             return into;
         } catch (DamagedCopyException damaged) {
-            checkDirectory();
-            if (damaged.isMissing()) {
-                refuseIfEmptied();
-            }
             quarantine(id, String.valueOf(damaged.getMessage()));
-            MissingChunkException missing =
-                    new MissingChunkException(id, "its copy here was quarantined: " + damaged.getMessage());
-            missing.initCause(damaged);
-            throw missing;
+            throw new MissingChunkException(id, "its copy here was quarantined: " + damaged.getMessage());
         }
     }
 
     /** Fails the store if no chunk file is left: then the disk is not mounted. A single missing file is a lost copy. */
     private void refuseIfEmptied() throws IOException {
+        checkDirectory();
         if (directory.hasNoChunkFiles()) {
             String why = directory.chunks() + " is empty, but should hold " + liveChunks.get()
                     + " chunks: was it unmounted or deleted?";
-            failure.trip(why, new IOException(why));
-            failure.check();
+            failStore(why, null);
         }
     }
 
     private void quarantine(ChunkId id, String reason) throws IOException {
-        int size = metadata.read(snapshot -> snapshot.chunk(id))
-                .map(ChunkRow::sizeBytes)
-                .orElse(0);
+        refuseIfEmptied();
+        int size = row(id, State.LIVE).map(ChunkRow::sizeBytes).orElse(0);
         if (metadata.writeNow(transaction -> transaction.writable().chunks().quarantine(id))) {
-            liveChunks.decrementAndGet();
-            liveBytes.addAndGet(-size);
+            count(-1, size);
         }
         try {
             files.quarantine(id, reason, wallMillis.getAsLong());
@@ -366,18 +348,13 @@ final class Chunks {
     }
 
     private boolean restoreLocked(ChunkId id) throws IOException {
-        Optional<ChunkRow> row = metadata.read(snapshot -> snapshot.chunk(id));
-        if (row.isEmpty()
-                || row.get().state() != State.TRASH
-                || !files.untrash(id, row.get().sizeBytes())) {
+        Optional<ChunkRow> row = row(id, State.TRASH);
+        if (row.isEmpty() || !files.untrash(id, row.get().sizeBytes())) {
             return false;
         }
         boolean back =
                 metadata.writeNow(transaction -> transaction.writable().chunks().restore(id, wallMillis.getAsLong()));
-        if (back) {
-            liveChunks.incrementAndGet();
-            liveBytes.addAndGet(row.get().sizeBytes());
-        }
+        count(back ? 1 : 0, row.get().sizeBytes());
         return back;
     }
 
@@ -394,15 +371,7 @@ final class Chunks {
     private void purgeQuarantine() throws IOException {
         long until = wallMillis.getAsLong() - (usage().isNearlyFull() ? 0 : QUARANTINED.toMillis());
         for (ChunkId id : files.quarantinedUntil(until)) {
-            locks.holding(id, () -> {
-                boolean missing = metadata.read(snapshot -> snapshot.chunk(id))
-                        .filter(row -> row.state() == State.QUARANTINE)
-                        .isPresent();
-                if (!missing) {
-                    files.deleteQuarantined(id);
-                }
-                return missing;
-            });
+            locks.holding(id, () -> row(id, State.QUARANTINE).isEmpty() && files.deleteQuarantined(id));
         }
     }
 
@@ -426,58 +395,44 @@ final class Chunks {
     }
 
     private int compareWithFiles(int slice) throws IOException {
-        Map<ChunkId, ChunkRow> rows = new LinkedHashMap<>();
-        metadata.read(snapshot -> snapshot.tables().chunks().slice(slice)).forEach(row -> rows.put(row.id(), row));
-        List<ChunkId> suspects = new ArrayList<>();
-        Set<ChunkId> inPlace = files.slice(slice);
-        inPlace.stream().filter(id -> !isLive(rows.get(id))).forEach(suspects::add);
-        rows.values().stream()
-                .filter(row -> isLive(row) && !inPlace.contains(row.id()))
-                .forEach(row -> suspects.add(row.id()));
+        Set<ChunkId> live = metadata.read(snapshot -> snapshot.tables().chunks().slice(slice)).stream()
+                .filter(row -> row.state() == State.LIVE)
+                .map(ChunkRow::id)
+                .collect(Collectors.toSet());
         int different = 0;
-        for (ChunkId id : suspects) {
+        for (ChunkId id : Sets.symmetricDifference(live, files.slice(slice))) {
             different += locks.holding(id, () -> reconcileLocked(id)) ? 1 : 0;
         }
         return different;
     }
 
-    private static boolean isLive(@Nullable ChunkRow row) {
-        return row != null && row.state() == State.LIVE;
-    }
-
     /** Decides under the lock, where no write or collection of this chunk is running. */
     private boolean reconcileLocked(ChunkId id) throws IOException {
-        Optional<ChunkRow> row = metadata.read(snapshot -> snapshot.chunk(id));
-        boolean live = isLive(row.orElse(null));
-        boolean inPlace = files.isInPlace(id);
-        if (live == inPlace || (row.isPresent() && !live)) {
-            return false;
+        if (files.isInPlace(id)) {
+            return metadata.read(snapshot -> snapshot.chunk(id)).isEmpty() && adopt(id);
         }
-        if (live) {
-            checkDirectory();
-            refuseIfEmptied();
+        boolean lost = row(id, State.LIVE).isPresent();
+        if (lost) {
+            quarantine(id, "its file is missing");
         }
-        Optional<ByteBuffer> bytes;
+        return lost;
+    }
+
+    /** Gives a file its row, or moves it to the quarantine. False if it cannot be read. */
+    private boolean adopt(ChunkId id) throws IOException {
         try {
-            bytes = inPlace ? files.readWhole(id) : Optional.empty();
+            ByteBuffer bytes = files.readWhole(id);
+            if (ChunkId.of(bytes).equals(id)) {
+                recordLive(id, bytes, false);
+                log.info("adopted the file of chunk {}, which had no row", id);
+            } else {
+                quarantine(id, "its file has no row and a wrong hash");
+            }
+            return true;
         } catch (UnreadableChunkException error) {
             log.warn("{}; its file has no row and stays in place", error.getMessage());
             return false;
         }
-        if (bytes.isPresent() && ChunkId.of(bytes.get()).equals(id)) {
-            int size = bytes.get().remaining();
-            PieceChecksums checksums = PieceChecksums.of(bytes.get());
-            metadata.writeNow(transaction -> {
-                transaction.writable().chunks().putLive(id, size, checksums, wallMillis.getAsLong());
-                return true;
-            });
-            liveChunks.incrementAndGet();
-            liveBytes.addAndGet(size);
-            log.info("adopted the file of chunk {}, which had no row", id);
-        } else {
-            quarantine(id, live ? "its file is missing" : "its file has no row and a wrong hash");
-        }
-        return true;
     }
 
     private int collectLocked(List<ChunkId> chunks) throws IOException {
@@ -496,8 +451,7 @@ final class Chunks {
             return new Collected(trashed, forgotten);
         });
         for (ChunkRow row : collected.trashed) {
-            liveChunks.decrementAndGet();
-            liveBytes.addAndGet(-row.sizeBytes());
+            count(-1, row.sizeBytes());
             files.trash(row.id(), wallMillis.getAsLong());
         }
         return collected.trashed.size() + collected.forgotten;

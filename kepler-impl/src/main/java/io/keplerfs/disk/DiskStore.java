@@ -100,7 +100,7 @@ public final class DiskStore implements Store {
         try {
             metadata = MetadataDatabase.open(directory, options, disk, failure);
             directory.publish(disk);
-            Chunks chunks = Chunks.open(directory, metadata, disk, failure, options.wallMillis());
+            Chunks chunks = new Chunks(directory, metadata, disk, failure, options.wallMillis());
             DiskStore store = new DiskStore(directory, metadata, chunks, disk, failure, options);
             opened = true;
             log.info("opened {} as node {} ({}): {}", directory.root(), store.nodeId(), options.label(), store.usage());

@@ -25,7 +25,7 @@ record StreamCalls(NodeContext node, AsyncCalls async, Semaphore permits) {
 
     /** @param what the name of the file, for messages */
     <T> T onCaller(String what, InputStream content, PutOptions options, Put<T> put) throws IOException {
-        UploadSource source = UploadSource.onCaller(what, content, options.progress(), node.calls());
+        UploadSource source = new UploadSource(what, content, options.progress(), node.calls(), null);
         return node.calls().run(node.calls().writing(source.commit()), () -> source.waitFor(put.start(source)));
     }
 
@@ -36,7 +36,7 @@ record StreamCalls(NodeContext node, AsyncCalls async, Semaphore permits) {
     }
 
     <T> CompletableFuture<T> on(Executor reader, String what, InputStream content, PutOptions options, Put<T> put) {
-        UploadSource source = UploadSource.onWorker(what, content, options.progress(), node.calls(), reader);
+        UploadSource source = new UploadSource(what, content, options.progress(), node.calls(), reader);
         return async.upload(source, () -> put.start(source));
     }
 

@@ -33,6 +33,7 @@ final class StreamChunker {
     static final int IDS_PER_INDEX = 8192;
 
     private final NodeContext node;
+    private final ChunkBufferPool buffers;
     private final Upload upload;
     private final PutOptions options;
     private final Function<ByteBuffer, ChunkId> hash;
@@ -51,6 +52,7 @@ final class StreamChunker {
     /** @param hash runs on a worker. Tests replace it, because they cannot hash a terabyte */
     StreamChunker(NodeContext node, Upload upload, Function<ByteBuffer, ChunkId> hash) {
         this.node = node;
+        this.buffers = node.limits().uploadBuffers();
         this.upload = upload;
         this.options = upload.options();
         this.hash = hash;
@@ -71,14 +73,10 @@ final class StreamChunker {
                 why == null ? new IllegalStateException("the upload failed for an unknown reason") : why);
     }
 
-    private boolean hasEnded() {
-        return stored.isDone();
-    }
-
     private void readNext(UploadSource source) {
         if (window.size() >= WINDOW) {
             awaitFirst(dataIds, () -> readNext(source));
-        } else if ((slow || isUnprovenInCrowd(source)) && !hasEnded()) {
+        } else if ((slow || isUnprovenInCrowd(source)) && !stored.isDone()) {
             read(new IncomingChunk(node, null), source);
         } else {
             withBuffer(buffer -> read(new IncomingChunk(node, buffer), source));
@@ -90,18 +88,15 @@ final class StreamChunker {
      * stream of the gateway joins a long queue for buffers only with a whole chunk.
      */
     private boolean isUnprovenInCrowd(UploadSource source) {
-        return source.isPushed()
-                && sizeBytes == 0
-                && node.limits().uploadBuffers().isCrowded()
-                && IncomingChunk.canUseFile(node);
+        return source.isPushed() && sizeBytes == 0 && buffers.isCrowded() && IncomingChunk.canUseFile(node);
     }
 
     private void withBuffer(Consumer<ByteBuffer> use) {
-        node.loop().when(node.limits().uploadBuffers().acquire(node.loop(), options.timeout()), (buffer, failure) -> {
+        node.loop().when(buffers.acquire(node.loop(), options.timeout()), (buffer, failure) -> {
             if (buffer == null) {
                 fail(failure);
-            } else if (hasEnded()) {
-                node.limits().uploadBuffers().release(buffer);
+            } else if (stored.isDone()) {
+                buffers.release(buffer);
             } else {
                 use.accept(buffer);
             }
@@ -153,9 +148,7 @@ final class StreamChunker {
 
     /** Gets a buffer for a chunk that a slow stream has completed in a file. */
     private void load(IncomingChunk chunk, UploadSource source) {
-        CompletableFuture<ByteBuffer> loaded = node.limits()
-                .uploadBuffers()
-                .acquire(node.loop(), options.timeout())
+        CompletableFuture<ByteBuffer> loaded = buffers.acquire(node.loop(), options.timeout())
                 .thenApplyAsync(chunk::load, node.workers().spooling());
         loaded.whenCompleteAsync(
                 (buffer, failure) -> chunk.close(), node.workers().spooling());
@@ -170,8 +163,8 @@ final class StreamChunker {
 
     private void filled(ByteBuffer buffer, UploadSource source) {
         boolean last = buffer.limit() < buffer.capacity();
-        if (hasEnded() || !buffer.hasRemaining()) {
-            node.limits().uploadBuffers().release(buffer);
+        if (stored.isDone() || !buffer.hasRemaining()) {
+            buffers.release(buffer);
         } else {
             sizeBytes += buffer.limit();
             send(buffer);
@@ -189,8 +182,7 @@ final class StreamChunker {
                 () -> hash.apply(buffer), node.workers().hashing());
         CompletableFuture<ChunkWrite> write = upload.send(id, buffer);
         CompletableFuture<Void> sent = write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null);
-        write.thenCompose(ChunkWrite::awaited)
-                .whenComplete((done, failure) -> node.limits().uploadBuffers().replace(buffer, sent));
+        write.thenCompose(ChunkWrite::awaited).whenComplete((done, failure) -> buffers.replace(buffer, sent));
 
         window.add(new SentChunk(write, id, bytes));
     }
@@ -203,7 +195,7 @@ final class StreamChunker {
         node.loop().when(durable, (write, failure) -> {
             if (write == null) {
                 fail(failure);
-            } else if (!hasEnded()) {
+            } else if (!stored.isDone()) {
                 ChunkId id = chunk.id().join();
                 upload.note(new ChunkRef(id, chunk.bytes()), write);
                 list.add(id);

@@ -58,7 +58,12 @@ final class UploadSource {
 
     private @Nullable Hasher sha256;
 
-    private UploadSource(
+    /**
+     * @param file bucket and key, for messages
+     * @param workers the threads that read: for a {@link PushedStream}, its {@link PushedStream#whenReadable}. Null for the thread
+     *     that calls {@link #waitFor}
+     */
+    UploadSource(
             String file,
             InputStream in,
             ProgressListener progress,
@@ -70,25 +75,6 @@ final class UploadSource {
         this.progress = progress;
         this.calls = calls;
         this.reader = workers == null ? caller : read -> workers.execute(() -> runUntilClosed(read));
-    }
-
-    /**
-     * Reads the stream on the thread that calls {@link #waitFor}.
-     *
-     * @param file bucket and key, for messages
-     */
-    static UploadSource onCaller(String file, InputStream in, ProgressListener progress, ApplicationCalls calls) {
-        return new UploadSource(file, in, progress, calls, null);
-    }
-
-    /**
-     * Reads the stream on threads of this node, for a caller that does not block.
-     *
-     * @param workers for a {@link PushedStream}, its {@link PushedStream#whenReadable}
-     */
-    static UploadSource onWorker(
-            String file, InputStream in, ProgressListener progress, ApplicationCalls calls, Executor workers) {
-        return new UploadSource(file, in, progress, calls, workers);
     }
 
     /** Closing the node interrupts the read. */

@@ -209,7 +209,7 @@ public final class NodeParts {
                         id -> members.find(id).map(MemberInfo::label).orElse("")),
                 environment.links(),
                 environment.callbacks());
-        new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
+        new ChunkServer(rpc, store, cluster.uploadRetention());
         GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover, retention);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
         ManifestAudit audit = new ManifestAudit(

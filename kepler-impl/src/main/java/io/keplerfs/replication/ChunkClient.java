@@ -37,19 +37,11 @@ final class ChunkClient {
      * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
      *
      * @param chunk computed from this very buffer, because this node does not hash its own copy again
+     * @param onlyCopy whether a copy that the node has is read first, because no other node could replace a damaged one
      */
-    CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes) {
+    CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes, boolean onlyCopy) {
         return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
-                .thenCompose(have -> have ? CompletableFuture.completedFuture(null) : put(to, chunk, pin, bytes));
-    }
-
-    /**
-     * As {@link #store}, for a copy that is the only one for now. If the node has the chunk already, that copy is read first,
-     * because no other node could replace a damaged one.
-     */
-    CompletableFuture<Void> storeOnlyCopy(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes) {
-        return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
-                .thenCompose(have -> have ? isWhole(to, chunk) : CompletableFuture.completedFuture(false))
+                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk) : CompletableFuture.completedFuture(have))
                 .thenCompose(whole -> whole ? CompletableFuture.completedFuture(null) : put(to, chunk, pin, bytes));
     }
 

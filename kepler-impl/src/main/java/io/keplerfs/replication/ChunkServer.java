@@ -12,6 +12,7 @@ import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.Transport.Responder;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
@@ -30,19 +31,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers requests about chunks from this node's store. It answers only after the effect is durable. Thread-safe. */
 public final class ChunkServer {
-    /** The bytes of an answer are allocated here. So a peer cannot ask for more than the largest chunk. */
-    private final int largestChunkBytes;
 
     private final NodeId self;
     private final Store store;
     private final UploadRetention retention;
 
     /** @param retention tells which references stay here even if other nodes want them released */
-    public ChunkServer(Rpc rpc, Store store, int largestChunkBytes, UploadRetention retention) {
+    public ChunkServer(Rpc rpc, Store store, UploadRetention retention) {
         this.self = rpc.self();
         this.store = store;
         this.retention = retention;
-        this.largestChunkBytes = largestChunkBytes;
+
         rpc.serve(MessageKind.PIN, this::pin);
         rpc.serve(MessageKind.PIN_STORED, this::pinStored);
         rpc.serve(MessageKind.CHUNK_PUT, this::put);
@@ -59,9 +58,8 @@ public final class ChunkServer {
         Pin pin = ChunkMessages.readPin(head);
         // The put of a new chunk brings the pin again. So its bytes need not wait for an fsync here.
         CompletableFuture<Boolean> leftToPut = newBytes
-                ? store.read(tables -> tables.chunk(chunk).isEmpty()
-                        && !isReleased(tables, pin)
-                        && room(size, true) == ChunkMessages.NEEDED)
+                ? store.read(tables -> tables.chunk(chunk).isEmpty() && !isReleased(tables, pin))
+                        .thenApply(isNew -> isNew && room(size, true) == ChunkMessages.NEEDED)
                 : completedFuture(false);
         answer(
                 responder,
@@ -204,8 +202,8 @@ public final class ChunkServer {
         int offset = head.uint();
         int length = head.uint();
         boolean verify = head.bool();
-        if (length > largestChunkBytes) {
-            responder.fail("asked for " + length + " bytes of a chunk, the most is " + largestChunkBytes);
+        if (length > Transport.MAX_BODY_BYTES) {
+            responder.fail("asked for " + length + " bytes of a chunk, the most is " + Transport.MAX_BODY_BYTES);
             return;
         }
         LentBuffer buffer = BufferPool.SHARED.take(length);

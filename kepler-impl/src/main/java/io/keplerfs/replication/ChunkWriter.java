@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -71,14 +70,7 @@ public final class ChunkWriter {
         // A fast write is stored on this node only, even if it is no owner. The queue serves the owners.
         List<List<NodeId>> asked = fast ? List.of(List.of(rpc.self())) : sets;
         Set<NodeId> receivers = fast ? Set.of(rpc.self()) : targets;
-        boolean onlyCopy = receivers.size() == 1;
-        new FanOut(write, chunk, asked, durability == Durability.ALL, ownership.newest())
-                .send(
-                        receivers,
-                        bytes,
-                        owner -> onlyCopy
-                                ? client.storeOnlyCopy(owner, chunk, pin, bytes)
-                                : client.store(owner, chunk, pin, bytes));
+        new FanOut(write, chunk, asked, durability == Durability.ALL, ownership.newest()).send(receivers, pin, bytes);
         return write;
     }
 
@@ -111,11 +103,11 @@ public final class ChunkWriter {
             this.view = view;
         }
 
-        void send(Set<NodeId> targets, ByteBuffer bytes, Function<NodeId, CompletableFuture<Void>> send) {
+        void send(Set<NodeId> targets, Pin pin, ByteBuffer bytes) {
             targets.stream()
                     .filter(ChunkWriter.this::isSkipped)
                     .forEach(node -> failed.put(node, "silent or slow a moment ago"));
-            if (isHopeless()) {
+            if (isHopeless(failed.keySet())) {
                 // Too few nodes are left. So the skipped ones are asked too.
                 failed.clear();
             }
@@ -123,7 +115,8 @@ public final class ChunkWriter {
             open.removeAll(failed.keySet());
             sizeBytes = bytes.remaining();
             for (NodeId target : List.copyOf(open)) {
-                loop.when(send.apply(target), (done, failure) -> answered(target, failure));
+                CompletableFuture<Void> stored = client.store(target, chunk, pin, bytes, targets.size() == 1);
+                loop.when(stored, (done, failure) -> answered(target, failure));
             }
             awaitOwnDisk();
             completeIfDecided();
@@ -165,7 +158,7 @@ public final class ChunkWriter {
         private void completeIfDecided() {
             boolean decided = write.hasEnough(sets, all)
                     ? write.durable().complete(null)
-                    : isHopeless() && write.durable().completeExceptionally(tooFew());
+                    : isHopeless(failed.keySet()) && write.durable().completeExceptionally(tooFew());
             if (decided && !open.isEmpty()) {
                 Duration taken = Duration.ofNanos(loop.nanoTime() - begunNanos);
                 loop.schedule(taken.compareTo(LEAST_GRACE) > 0 ? taken : LEAST_GRACE, this::endGrace);
@@ -199,10 +192,6 @@ public final class ChunkWriter {
                             view.member(entry.getKey()).map(ViewMember::label).orElse("a former member") + " ("
                                     + entry.getKey() + "): " + entry.getValue())
                     .collect(Collectors.joining(", "));
-        }
-
-        private boolean isHopeless() {
-            return isHopeless(failed.keySet());
         }
 
         private boolean isHopeless(Set<NodeId> without) {

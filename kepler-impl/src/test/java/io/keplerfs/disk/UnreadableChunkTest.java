@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -179,7 +178,7 @@ class UnreadableChunkTest {
     void aReplacementWhoseRowFindsNoRoomKeepsItsFile() {
         breakFilesOf(List.of(bad));
         keepsItsCopy(readFails());
-        disk.failCommit(new SQLException("database or disk is full", "", 13));
+        disk.fail("append");
 
         failure(store.writeChunk(bad, ByteBuffer.wrap(randomBytes(SIZE, 0))));
 

@@ -171,7 +171,7 @@ class HugeFileTest {
                 buffer -> buffer.remaining() == CHUNK
                         ? SyntheticChunks.id(numbers.getAndIncrement())
                         : ChunkId.of(buffer));
-        UploadSource source = UploadSource.onWorker(
+        UploadSource source = new UploadSource(
                 "files/huge",
                 new Sparse(bytes),
                 ProgressListener.NONE,

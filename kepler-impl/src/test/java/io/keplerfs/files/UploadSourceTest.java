@@ -26,7 +26,7 @@ class UploadSourceTest {
     private final ApplicationCalls calls = new ApplicationCalls("a");
 
     private UploadSource onCaller(InputStream in) {
-        return UploadSource.onCaller("photos/a", in, ProgressListener.NONE, calls);
+        return new UploadSource("photos/a", in, ProgressListener.NONE, calls, null);
     }
 
     @AfterEach

@@ -33,7 +33,6 @@ import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ClusterFounding;
 import io.keplerfs.view.Ownership;
@@ -181,7 +180,7 @@ final class VirtualNode {
                     mock(ClusterRepair.class),
                     SignedLink.Signer.NONE,
                     Runnable::run);
-            new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, cluster.uploadRetention());
+            new ChunkServer(rpc, store, cluster.uploadRetention());
             audit = new ManifestAudit(
                     repair, cluster.versionChunks(), cluster.uploadNeedCheck(), world.ages(), queue::waiting);
             if (world.fault().equals(NO_PERIODIC_JOBS)) {

@@ -17,7 +17,6 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
@@ -101,15 +100,11 @@ class CopyRecoveryTest {
     private Outcome recover() {
         Views views = RepairControlServerTest.views(loop, rpc, store, List.of(1L, 2L, 3L));
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST));
-        new ChunkServer(rpc, store, Transport.MAX_BODY_BYTES, (tables, upload) -> false);
+        new ChunkServer(rpc, store, (tables, upload) -> false);
         for (int peer = 2; peer <= 3; peer++) {
             Store theirs = new MemoryStore(id(peer), Runnable::run);
             theirs.writeChunk(CHUNK, BYTES.duplicate()).join();
-            new ChunkServer(
-                    network.attach(id(peer), new SimProcess(world, 0)),
-                    theirs,
-                    Transport.MAX_BODY_BYTES,
-                    (tables, upload) -> false);
+            new ChunkServer(network.attach(id(peer), new SimProcess(world, 0)), theirs, (tables, upload) -> false);
         }
         network.courier((from, to, kind) -> {
             asked += kind == MessageKind.CHUNK_GET && !to.equals(SELF) ? 1 : 0;

@@ -52,7 +52,7 @@ class ChunkServerTest {
                         ? waiting.computeIfAbsent(method.getName(), name -> new CompletableFuture<>())
                                 .thenCompose(go -> call(method, given))
                         : method.invoke(store, given));
-        new ChunkServer(owner, held, 1 << 20, (tables, upload) -> false);
+        new ChunkServer(owner, held, (tables, upload) -> false);
     }
 
     private CompletableFuture<?> call(Method method, Object[] given) {
@@ -76,7 +76,7 @@ class ChunkServerTest {
     @ParameterizedTest
     @CsvSource({"write,writeChunk", "writeChunk,write"})
     void pinAndBytesAreWrittenTogetherAndTheAnswerWaitsForBoth(String first, String second) {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES);
+        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
         allow(first);
         assertThat(stored).isNotDone();
         allow(second);
@@ -87,7 +87,7 @@ class ChunkServerTest {
 
     @Test
     void aFailedPinDoesNotFreeTheBufferThatTheDiskStillReads() {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES);
+        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
         settle();
         waiting.remove("write").completeExceptionally(new IOException("overloaded"));
         settle();
@@ -99,7 +99,7 @@ class ChunkServerTest {
 
     @Test
     void bytesThatWereCollectedBeforeThePinAreWrittenAgain() {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES);
+        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
         allow("writeChunk");
         assertThat(store.collect(List.of(CHUNK)).join()).isOne();
         allow("write");
@@ -113,11 +113,11 @@ class ChunkServerTest {
     @Test
     void onlyTheOwnUploadsOfANodeAreNotHashedAgain() {
         new ChunkClient(owner).put(OWNER, CHUNK, BYTES);
-        other.store(OWNER, CHUNK, PIN, BYTES);
+        other.store(OWNER, CHUNK, PIN, BYTES, false);
         settle();
         assertThat(waiting).doesNotContainKey("writeHashedChunk");
 
-        new ChunkClient(owner).store(OWNER, CHUNK, PIN, BYTES);
+        new ChunkClient(owner).store(OWNER, CHUNK, PIN, BYTES, false);
         settle();
         assertThat(waiting).containsKey("writeHashedChunk");
     }
