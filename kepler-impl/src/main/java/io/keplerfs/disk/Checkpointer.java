@@ -21,8 +21,11 @@ final class Checkpointer {
     /** An operator who reads meta.db sees a state that is at most so many rounds old. */
     private static final int MAX_UNCOMMITTED_ROUNDS = 5;
 
+    /** Bounds the replay after a power cut. Commits that share a checkpoint write each page of meta.db once. */
+    private static final int MAX_UNCOPIED_ROUNDS = 30;
+
     /** Checkpoints before the one that stops the writer. Each has less to copy than the one before. */
-    private static final int CATCH_UPS = 2;
+    private static final int CATCH_UPS = 3;
 
     private final SqlConnection sql;
     private final WriteConnection writing;
@@ -33,12 +36,12 @@ final class Checkpointer {
 
     // Guarded by this.
     private long durable;
-    private long walPages;
 
     // Confined to the thread.
     private long endBefore;
     private long committedBefore;
     private int uncommittedRounds;
+    private int roundsSinceCopy;
     private boolean failureLogged;
 
     Checkpointer(SqlConnection sql, WriteConnection writing, CommitLog commitLog, long maxWalBytes) {
@@ -74,10 +77,13 @@ final class Checkpointer {
         endBefore = commitLog.end();
         committedBefore = writing.committed();
         try {
-            // Also before a commit: on a full disk that needs the room in SQLite's log.
-            copy();
-            if (idle || uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
+            if (idle || ++roundsSinceCopy >= MAX_UNCOPIED_ROUNDS) {
+                roundsSinceCopy = 0;
+                // Also before the commit: on a full disk that needs the room in SQLite's log.
+                copy();
                 checkpoint();
+            } else if (uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
+                writing.commit();
             }
             restartLongWal();
         } catch (DiskFullException full) {
@@ -98,16 +104,21 @@ final class Checkpointer {
 
     private synchronized void copy() throws IOException {
         long committed = writing.committed();
-        if (committed == durable) {
-            return;
+        if (committed != durable && run("PASSIVE").isCopied()) {
+            durable = committed;
         }
+    }
+
+    /** @param isCopied false also if an older query holds the copying up */
+    private record Wal(long pages, boolean isCopied) {}
+
+    private Wal run(String mode) throws IOException {
         try {
-            // The columns: whether it was refused, pages in the log, pages copied. An older query holds the copying up.
-            walPages = sql.first(
-                            "PRAGMA wal_checkpoint(PASSIVE)",
-                            row -> row.int32(1) == 0 && row.int64(2) == row.int64(3) ? row.int64(2) : -1)
+            // The columns: whether it was refused, pages in the log, pages copied.
+            return sql.first(
+                            "PRAGMA wal_checkpoint(" + mode + ")",
+                            row -> new Wal(row.int64(2), row.int32(1) == 0 && row.int64(2) == row.int64(3)))
                     .orElseThrow();
-            durable = walPages < 0 ? durable : committed;
         } catch (MetadataException failed) {
             sql.forgetFailure();
             throw writing.explain(failed.sqlCause());
@@ -116,17 +127,21 @@ final class Checkpointer {
 
     /** SQLite reuses its log only in a transaction that begins after a complete checkpoint. A busy writer must wait for that. */
     private synchronized void restartLongWal() throws IOException {
-        for (int i = 0; i < CATCH_UPS && walPages > maxWalPages; i++) {
-            checkpoint();
+        if ((!writing.isAhead() && writing.committed() == durable)
+                || run("NOOP").pages() <= maxWalPages) {
+            return;
         }
-        if (walPages > maxWalPages) {
-            writing.turn().lock();
-            try {
-                checkpoint();
-                walPages = 0;
-            } finally {
-                writing.turn().unlock();
+        for (int i = 0; i < CATCH_UPS; i++) {
+            long before = durable;
+            if (checkpoint() == before) {
+                return;
             }
+        }
+        writing.turn().lock();
+        try {
+            checkpoint();
+        } finally {
+            writing.turn().unlock();
         }
     }
 

@@ -51,7 +51,7 @@ final class MetadataDatabase {
     /** A query fails when the log has grown by so many times its usual size meanwhile: 256 MiB, or an eighth of a small disk. */
     private static final int LOG_GROWTH_PER_READ = 4;
 
-    private static final int WRITER_CACHE_KIB = 16 * 1024;
+    private static final int WRITER_CACHE_KIB = 32 * 1024;
     private static final int READER_CACHE_KIB = 4 * 1024;
 
     /** An operator's {@code sqlite3} shell may hold the lock for a moment. */
@@ -91,7 +91,7 @@ final class MetadataDatabase {
                 damagedRows,
                 () -> readers.committed(commitLog.appendedBytes()));
         this.checkpointer =
-                new Checkpointer(connect(directory, options, READER_CACHE_KIB).sql(), writing, commitLog, reserve / 2);
+                new Checkpointer(connect(directory, options, READER_CACHE_KIB).sql(), writing, commitLog, 2 * reserve);
         this.cleaner = new LogCleaner(root, disk, this, commitLog);
     }
 
@@ -225,6 +225,7 @@ final class MetadataDatabase {
             throws IOException, SQLException {
         SqlConnection sql = connectToChange(directory.database());
         opened.push(sql);
+
         String mode = sql.first("PRAGMA journal_mode = WAL", row -> row.text(1)).orElse("");
         if (!mode.equals("wal")) {
             throw new IOException(directory.database() + " cannot keep a write-ahead log (mode is '" + mode

@@ -29,11 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures what registers of 4 KB cost a store, in groups of ten: CPU of its threads, and bytes written (Linux). Properties:
- * {@code files} for each round, {@code rounds}, and {@code scattered=true} for keys in random order.
+ * {@code files} for each round, {@code rounds}, and {@code ascending=true} for keys in order.
+ * With {@code grow=true} no file is deleted, and only puts are measured.
  */
 class CommitLogFigures {
     private static final int FILES = Integer.getInteger("files", 30_000);
-    private static final boolean SCATTERED = Boolean.getBoolean("scattered");
+    private static final boolean SCATTERED = !Boolean.getBoolean("ascending");
     private static final int GROUP = 10;
     private static final int SHARDS = 16;
     private static final byte[] VALUE = DiskFixture.randomBytes(4_096 + 110, 1);
@@ -78,6 +79,9 @@ class CommitLogFigures {
                 "put",
                 FILES,
                 i -> change(store, first + i, row -> new RegisterRow(row.key(), one, one, VALUE, new byte[35], 110)));
+        if (Boolean.getBoolean("grow")) {
+            return;
+        }
         measure(
                 store,
                 "get",
@@ -121,6 +125,7 @@ class CommitLogFigures {
         Arrays.sort(waits);
         Figure.print("log." + what + ".cpu.micros", (cpuNanos() - cpu) / count / 1_000);
         Figure.print("log." + what + ".written.bytes", (writtenBytes() - bytes) / count);
+        Figure.print("log." + what + ".p99.millis", waits[waits.length * 99 / 100] / 1_000_000);
         Figure.print("log." + what + ".longest.millis", waits[waits.length - 1] / 1_000_000);
     }
 
