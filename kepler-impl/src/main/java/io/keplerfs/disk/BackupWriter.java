@@ -94,11 +94,11 @@ final class BackupWriter {
         try {
             // Private before it has content, because it will hold the cluster secrets.
             PrivateFiles.create(unfinished);
-            copyWithValues(unfinished);
+            MetadataBackup backup = copyWithValues(unfinished, file);
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
-            MetadataBackup backup = describe(unfinished, file);
+
             disk.rename(unfinished, file);
             disk.forceDirectory(parent(file));
             return backup;
@@ -143,12 +143,12 @@ final class BackupWriter {
         return parent;
     }
 
-    private void copyWithValues(Path unfinished) throws IOException {
+    private MetadataBackup copyWithValues(Path unfinished, Path file) throws IOException {
         metadata.segmentsInUse().readLock().lock();
         try {
             metadata.checkpoint();
             copyTo(unfinished);
-            complete(unfinished);
+            return complete(unfinished, file);
         } finally {
             metadata.segmentsInUse().readLock().unlock();
         }
@@ -169,7 +169,7 @@ final class BackupWriter {
     }
 
     /** Makes every node refuse to start with the copy, and gives its rows the values that only the log has. */
-    private void complete(Path unfinished) throws IOException {
+    private MetadataBackup complete(Path unfinished, Path file) throws IOException {
         try (SqlConnection sql = MetadataDatabase.connectToChange(unfinished)) {
             sql.pragma("journal_mode = OFF");
             sql.run("BEGIN");
@@ -180,6 +180,9 @@ final class BackupWriter {
                 last = addValues(sql, last);
             } while (last > 0);
             sql.run("COMMIT");
+            long registers = sql.number("SELECT count(*) FROM files");
+            return new MetadataBackup(
+                    file, Files.size(unfinished), registers, sql.number("SELECT count(*) FROM chunks"));
         } catch (SQLException | MetadataException failed) {
             throw new IOException("the backup " + unfinished + " cannot be completed: " + failed.getMessage(), failed);
         }
@@ -206,23 +209,6 @@ final class BackupWriter {
             }
         }
         return page.isEmpty() ? 0 : page.get(page.size() - 1).getKey();
-    }
-
-    private MetadataBackup describe(Path unfinished, Path file) throws IOException {
-        try (SqlConnection sql = MetadataDatabase.connectToRead(unfinished)) {
-            allowInterrupts(sql);
-            try {
-                return new MetadataBackup(
-                        file,
-                        Files.size(unfinished),
-                        sql.number("SELECT count(*) FROM files"),
-                        sql.number("SELECT count(*) FROM chunks"));
-            } finally {
-                endInterrupts();
-            }
-        } catch (SQLException | MetadataException failed) {
-            throw new IOException("the backup " + unfinished + " cannot be read: " + failed.getMessage(), failed);
-        }
     }
 
     /** Lets {@link #close} interrupt what runs on this connection. */

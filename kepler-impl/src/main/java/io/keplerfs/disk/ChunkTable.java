@@ -47,9 +47,11 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
     }
 
     List<ChunkRow> after(@Nullable ChunkId cursor, int limit) {
-        return cursor == null
-                ? sql.list(SELECT + "ORDER BY id LIMIT ?", ChunkTable::fromRow, limit)
-                : sql.list(SELECT + "WHERE id > ? ORDER BY id LIMIT ?", ChunkTable::fromRow, cursor, limit);
+        return sql.list(SELECT + "WHERE id > ? ORDER BY id LIMIT ?", ChunkTable::fromRow, above(cursor), limit);
+    }
+
+    static byte[] above(@Nullable ChunkId cursor) {
+        return cursor == null ? new byte[0] : cursor.bytes();
     }
 
     List<ChunkId> in(State state) {
@@ -100,18 +102,8 @@ record ChunkTable(SqlConnection sql, DigestTable digests) {
     }
 
     List<ChunkRow> unreferenced(long untilMillis, @Nullable ChunkId cursor, int limit) {
-        return cursor == null
-                ? sql.list(
-                        SELECT + BY_INDEX + "unreferenced_since <= ? ORDER BY id LIMIT ?",
-                        ChunkTable::fromRow,
-                        untilMillis,
-                        limit)
-                : sql.list(
-                        SELECT + BY_INDEX + "unreferenced_since <= ? AND id > ? ORDER BY id LIMIT ?",
-                        ChunkTable::fromRow,
-                        untilMillis,
-                        cursor,
-                        limit);
+        String query = SELECT + BY_INDEX + "unreferenced_since <= ? AND id > ? ORDER BY id LIMIT ?";
+        return sql.list(query, ChunkTable::fromRow, untilMillis, above(cursor), limit);
     }
 
     OptionalLong unreferencedSince(ChunkId id) {

@@ -10,12 +10,10 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,7 +37,8 @@ import org.slf4j.LoggerFactory;
  */
 final class DigestTable {
     private static final int FIRST_OF_KIND = DigestCell.PARTITIONS;
-    private static final int PAGE_ROWS = 1_000;
+
+    private static final String ACCEPTED = "SELECT bucket, shard, key, accepted_time, accepted_node FROM files ";
     private static final Logger log = LoggerFactory.getLogger(DigestTable.class);
     /** Higher than every chunk id. */
     private static final byte[] ABOVE_ALL = new byte[ChunkId.BYTES + 1];
@@ -133,19 +132,15 @@ final class DigestTable {
 
     /** Writes the collected changes. */
     void flush() {
-        Map<Integer, Map<Integer, Digest>> byRow = new TreeMap<>();
-        pending.forEach((position, difference) -> {
-            byRow.computeIfAbsent(position / DigestCell.PER_PARTITION, row -> new TreeMap<>())
-                    .put(position % DigestCell.PER_PARTITION, difference);
-        });
-        byRow.forEach(this::change);
+        pending.keySet().stream()
+                .map(position -> position / DigestCell.PER_PARTITION)
+                .distinct()
+                .forEach(this::write);
         pending.clear();
     }
 
-    private void change(int row, Map<Integer, Digest> differences) {
-        List<Digest> cells = stored(row);
-        differences.forEach(
-                (number, difference) -> cells.set(number, cells.get(number).plus(difference)));
+    private void write(int row) {
+        List<Digest> cells = current(row);
         Digest root = Digest.ZERO;
         ByteBuffer bytes = ByteBuffer.allocate(DigestCell.PER_PARTITION * Digest.BYTES);
         for (Digest cell : cells) {
@@ -191,12 +186,11 @@ final class DigestTable {
     SortedMap<Integer, Digest> roots(DigestKind kind, int from, int to) {
         SortedMap<Integer, Digest> roots = new TreeMap<>();
         int first = row(kind, 0);
-        sql.list(
-                        "SELECT id, root FROM digests WHERE id >= ? AND id < ?",
-                        row -> Map.entry(row.int32(1) - first, Digest.read(ByteBuffer.wrap(row.bytes(2)))),
-                        first + from,
-                        first + to)
-                .forEach(root -> roots.put(root.getKey(), root.getValue()));
+        sql.forEach(
+                "SELECT id, root FROM digests WHERE id >= ? AND id < ?",
+                row -> roots.put(row.int32(1) - first, Digest.read(ByteBuffer.wrap(row.bytes(2)))),
+                first + from,
+                first + to);
         pending.subMap((first + from) * DigestCell.PER_PARTITION, (first + to) * DigestCell.PER_PARTITION)
                 .forEach((position, difference) ->
                         roots.merge(position / DigestCell.PER_PARTITION - first, difference, Digest::plus));
@@ -205,7 +199,10 @@ final class DigestTable {
     }
 
     List<Digest> cells(DigestKind kind, int partition) {
-        int row = row(kind, partition);
+        return current(row(kind, partition));
+    }
+
+    private List<Digest> current(int row) {
         List<Digest> cells = stored(row);
         pending.subMap(row * DigestCell.PER_PARTITION, (row + 1) * DigestCell.PER_PARTITION)
                 .forEach((position, difference) -> cells.set(
@@ -216,14 +213,9 @@ final class DigestTable {
 
     List<AcceptedBallot> registers(DigestCell cell) {
         return sql.list(
-                "SELECT bucket, shard, key, accepted_time, accepted_node FROM files INDEXED BY files_cell"
-                        + " WHERE cell = ? AND cell >= 0",
-                DigestTable::accepted,
+                ACCEPTED + "INDEXED BY files_cell WHERE cell = ? AND cell >= 0",
+                row -> new AcceptedBallot(row.register(1), row.ballot(4)),
                 cell.index());
-    }
-
-    private static AcceptedBallot accepted(SqlRow row) throws SQLException {
-        return new AcceptedBallot(row.register(1), row.ballot(4));
     }
 
     List<Reference> references(DigestCell cell, @Nullable Reference cursor, int limit) {
@@ -276,7 +268,20 @@ final class DigestTable {
 
     /** Counts all rows for the first time, in the transaction of a schema step. */
     void fill() {
-        fillRegisters();
+        // A scan may meet an updated row again, so it takes only those without a cell.
+        sql.forEach(ACCEPTED + "WHERE cell < 0 ORDER BY bucket, shard, key", row -> {
+            RegisterKey key = row.register(1);
+            DigestCell cell = DigestCell.of(key);
+            if (DigestCell.counts(key, row.ballot(4))) {
+                add(cell, Digest.of(key, row.ballot(4)));
+                sql.update(
+                        "UPDATE files SET cell = ?4" + RegisterTable.THIS_KEY,
+                        key.bucket(),
+                        key.shard(),
+                        key.key(),
+                        cell.index());
+            }
+        });
         countReferences(true);
         flush();
     }
@@ -289,47 +294,9 @@ final class DigestTable {
 
     /** Adds all live references to LIVE chunks, or all others. */
     void countReferences(boolean chunkIsLive) {
-        List<Map.Entry<ChunkId, VersionId>> page = List.of();
-        do {
-            Map.Entry<ChunkId, VersionId> last = page.isEmpty() ? null : page.get(page.size() - 1);
-            page = sql.list(
-                    "SELECT chunk_id, upload_id FROM chunk_refs WHERE (chunk_id, upload_id) > (?, ?)"
-                            + " AND state <> 'DROPPED' AND" + (chunkIsLive ? "" : " NOT")
-                            + " EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')"
-                            + " ORDER BY chunk_id, upload_id LIMIT ?",
-                    row -> Map.entry(row.chunk(1), row.version(2)),
-                    last == null ? new byte[0] : last.getKey(),
-                    last == null ? new byte[0] : last.getValue(),
-                    PAGE_ROWS);
-            page.forEach(
-                    item -> add(DigestCell.of(item.getKey()), Digest.of(item.getKey(), item.getValue(), chunkIsLive)));
-        } while (page.size() == PAGE_ROWS);
-    }
-
-    private void fillRegisters() {
-        RegisterKey last = new RegisterKey("", 0, "");
-        List<AcceptedBallot> page;
-        do {
-            page = sql.list(
-                    "SELECT bucket, shard, key, accepted_time, accepted_node FROM files"
-                            + " WHERE (bucket, shard, key) > (?, ?, ?) ORDER BY bucket, shard, key LIMIT ?",
-                    DigestTable::accepted,
-                    last.bucket(),
-                    last.shard(),
-                    last.key(),
-                    PAGE_ROWS);
-            for (AcceptedBallot item : page) {
-                last = item.key();
-                registerChanged(DigestCell.of(last), item.key(), Ballot.ZERO, item.accepted());
-                if (DigestCell.counts(item.key(), item.accepted())) {
-                    sql.update(
-                            "UPDATE files SET cell = ? WHERE bucket = ? AND shard = ? AND key = ?",
-                            DigestCell.of(last).index(),
-                            last.bucket(),
-                            last.shard(),
-                            last.key());
-                }
-            }
-        } while (page.size() == PAGE_ROWS);
+        sql.forEach(
+                "SELECT chunk_id, upload_id FROM chunk_refs WHERE state <> 'DROPPED' AND" + (chunkIsLive ? "" : " NOT")
+                        + " EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')",
+                row -> add(DigestCell.of(row.chunk(1)), Digest.of(row.chunk(1), row.version(2), chunkIsLive)));
     }
 }

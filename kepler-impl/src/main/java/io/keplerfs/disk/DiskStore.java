@@ -127,23 +127,10 @@ public final class DiskStore implements Store {
 
     @Override
     public <T> CompletableFuture<T> read(Function<Snapshot, T> query) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        // Not thenCompose, which would wrap the exception of a query.
-        on(readers, () -> {
-                    failure.check();
-                    return metadata.query(query::apply).whenComplete((result, failed) -> {
-                        if (failed == null) {
-                            answer.complete(result);
-                        } else {
-                            answer.completeExceptionally(failed);
-                        }
-                    });
-                })
-                .exceptionally(failed -> {
-                    answer.completeExceptionally(failed);
-                    return answer;
-                });
-        return answer;
+        return compose(readers, () -> {
+            failure.check();
+            return metadata.query(query::apply);
+        });
     }
 
     @Override
@@ -293,11 +280,17 @@ public final class DiskStore implements Store {
     }
 
     private <T> CompletableFuture<T> on(ThreadPoolExecutor threads, Callable<T> work) {
+        return compose(threads, () -> CompletableFuture.completedFuture(work.call()));
+    }
+
+    private <T> CompletableFuture<T> compose(ThreadPoolExecutor threads, Callable<CompletableFuture<T>> work) {
         CompletableFuture<T> future = new CompletableFuture<>();
         try {
             threads.execute(() -> {
                 try {
-                    future.complete(work.call());
+                    work.call()
+                            .handle((result, failed) ->
+                                    failed == null ? future.complete(result) : future.completeExceptionally(failed));
                 } catch (Throwable thrown) {
                     OutOfMemory.reportIfCauseOf(thrown);
                     future.completeExceptionally(thrown);

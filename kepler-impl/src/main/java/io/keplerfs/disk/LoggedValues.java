@@ -84,8 +84,7 @@ record LoggedValues(SqlConnection sql, OpenSegments segments) {
     /** By the number of the segment. */
     Map<Long, Long> liveBytes() {
         Map<Long, Long> live = new HashMap<>();
-        sql.list("SELECT number, live_bytes FROM log_segments", row -> Map.entry(row.int64(1), row.int64(2)))
-                .forEach(row -> live.put(row.getKey(), row.getValue()));
+        sql.forEach("SELECT number, live_bytes FROM log_segments", row -> live.put(row.int64(1), row.int64(2)));
         return live;
     }
 

@@ -54,10 +54,6 @@ record QueueTable(SqlConnection sql) {
         return sql.list(DUE_AT, QueueTable::fromRow, target, priority.name(), nowMillis, limit);
     }
 
-    List<Backlog> backlog() {
-        return backlogOf("");
-    }
-
     /** @param kind empty for all kinds */
     List<Backlog> backlogOf(String kind) {
         return sql.list(

@@ -7,7 +7,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteJDBCLoader;
@@ -38,16 +41,6 @@ final class ReadOnlyDatabase implements Closeable {
         return columns.contains("log_position");
     }
 
-    @FunctionalInterface
-    interface RegisterVisitor {
-        void register(RegisterKey key, Ballot ballot);
-    }
-
-    @FunctionalInterface
-    interface FastVisitor {
-        void fastWrite(OfflineDirectory.FastWrite write, Ballot ballot);
-    }
-
     static ReadOnlyDatabase open(Path file) throws IOException {
         try {
             SQLiteJDBCLoader.initialize();
@@ -74,62 +67,41 @@ final class ReadOnlyDatabase implements Closeable {
      *
      * @throws IOException if some may be missing
      */
-    void registers(RegisterVisitor visitor) throws IOException {
+    void registers(BiConsumer<RegisterKey, Ballot> visitor) throws IOException {
         String accepted = ACCEPTED + (pointsIntoLog() ? " OR log_position <> 0" : "");
+        SqlConnection.RowVisitor rows = row -> visitor.accept(row.register(1), row.ballot(4));
         try {
-            scan(accepted + " ORDER BY " + (pointsIntoLog() ? "id" : KEY), visitor);
-        } catch (MetadataException damaged) {
-            sql.forgetFailure();
-            try {
-                scan(accepted + (pointsIntoLog() ? " ORDER BY id DESC" : BACKWARDS), visitor);
-            } catch (MetadataException | IOException again) {
-                sql.forgetFailure();
-                damaged.addSuppressed(again);
-            }
-            throw new IOException(file + " cannot be read to its end: " + damaged.getMessage(), damaged);
+            all(accepted + " ORDER BY " + (pointsIntoLog() ? "id" : KEY), rows);
+        } catch (IOException damaged) {
+            all(accepted + (pointsIntoLog() ? " ORDER BY id DESC" : BACKWARDS), rows);
+            throw damaged;
         }
-    }
-
-    /** In one query, because a damaged key would be a wrong cursor. */
-    private void scan(String query, RegisterVisitor visitor) throws IOException {
-        all(query, row -> visitor.register(row.register(1), row.ballot(4)));
     }
 
     /** @throws IOException if some may be missing */
-    void fastWrites(FastVisitor visitor) throws IOException {
+    void fastWrites(BiConsumer<OfflineDirectory.FastWrite, Ballot> visitor) throws IOException {
+        all(
+                "SELECT " + KEY + ", id, ballot_time, ballot_node FROM intents",
+                row -> visitor.accept(new OfflineDirectory.FastWrite(row.register(1), row.version(4)), row.ballot(5)));
+    }
+
+    /** Visits all rows and skips damaged ones. In one query, because a damaged key would be a wrong cursor. */
+    private void all(String query, SqlConnection.RowVisitor visitor) throws IOException {
+        List<Exception> damagedRows = new ArrayList<>();
         try {
-            all(
-                    "SELECT " + KEY + ", id, ballot_time, ballot_node FROM intents",
-                    row -> visitor.fastWrite(
-                            new OfflineDirectory.FastWrite(row.register(1), row.version(4)), row.ballot(5)));
+            sql.forEach(query, row -> {
+                try {
+                    visitor.visit(row);
+                } catch (SQLException | IllegalArgumentException damaged) {
+                    damagedRows.add(damaged);
+                }
+            });
         } catch (MetadataException damaged) {
             sql.forgetFailure();
             throw new IOException(file + " cannot be read to its end: " + damaged.getMessage(), damaged);
         }
-    }
-
-    @FunctionalInterface
-    private interface RowVisitor {
-        void row(SqlRow row) throws SQLException;
-    }
-
-    /** Visits all rows and skips damaged ones. */
-    private void all(String query, RowVisitor visitor) throws IOException {
-        long damagedRows = sql
-                .list(query, row -> {
-                    try {
-                        visitor.row(row);
-                        return true;
-                    } catch (SQLException | IllegalArgumentException damaged) {
-                        log.debug("a row of {}", file, damaged);
-                        return false;
-                    }
-                })
-                .stream()
-                .filter(good -> !good)
-                .count();
-        if (damagedRows > 0) {
-            throw new IOException(file + " has " + damagedRows + " damaged rows");
+        if (!damagedRows.isEmpty()) {
+            throw new IOException(file + " has " + damagedRows.size() + " damaged rows", damagedRows.get(0));
         }
     }
 

@@ -43,10 +43,7 @@ record ReferenceTable(SqlConnection sql, DigestTable digests) {
     }
 
     Optional<Reference> of(ChunkId chunk, VersionId upload) {
-        return sql
-                .list(SELECT + "WHERE chunk_id = ? AND upload_id = ?", ReferenceTable::fromRow, chunk, upload)
-                .stream()
-                .findFirst();
+        return sql.first(SELECT + "WHERE chunk_id = ? AND upload_id = ?", ReferenceTable::fromRow, chunk, upload);
     }
 
     List<Pin> pins(ChunkId chunk) {

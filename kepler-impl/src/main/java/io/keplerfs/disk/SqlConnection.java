@@ -57,6 +57,11 @@ final class SqlConnection implements AutoCloseable {
         T map(SqlRow row) throws SQLException;
     }
 
+    @FunctionalInterface
+    interface RowVisitor {
+        void visit(SqlRow row) throws SQLException;
+    }
+
     /** Runs a statement without a result, such as BEGIN or COMMIT. Its failure is thrown and not remembered. */
     void run(String statement) throws SQLException {
         try {
@@ -139,21 +144,26 @@ final class SqlConnection implements AutoCloseable {
     }
 
     <T> List<T> list(String query, RowMapper<T> mapper, Object... values) {
-        try (ResultSet results = bind(query, columns(values)).executeQuery()) {
-            SqlRow row = new SqlRow(results);
-            List<T> list = new ArrayList<>();
-            while (results.next()) {
-                list.add(mapper.map(row));
-            }
-            return list;
-        } catch (SQLException failed) {
-            throw remember(query, failed);
-        }
+        List<T> list = new ArrayList<>();
+        forEach(query, row -> list.add(mapper.map(row)), values);
+        return list;
     }
 
     <T> Optional<T> first(String query, RowMapper<T> mapper, Object... values) {
         List<T> list = list(query, mapper, values);
         return list.isEmpty() ? Optional.empty() : Optional.of(list.get(0));
+    }
+
+    /** Visits the rows without keeping them. The visitor may run other statements. */
+    void forEach(String query, RowVisitor visitor, Object... values) {
+        try (ResultSet results = bind(query, columns(values)).executeQuery()) {
+            SqlRow row = new SqlRow(results);
+            while (results.next()) {
+                visitor.visit(row);
+            }
+        } catch (SQLException failed) {
+            throw remember(query, failed);
+        }
     }
 
     /** The first column of the first row, 0 if there is none. */

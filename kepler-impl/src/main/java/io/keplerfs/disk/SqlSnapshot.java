@@ -184,7 +184,7 @@ class SqlSnapshot implements Store.Snapshot {
 
     @Override
     public final List<Backlog> backlog() {
-        return tables().queue().backlog();
+        return backlogOf("");
     }
 
     @Override
