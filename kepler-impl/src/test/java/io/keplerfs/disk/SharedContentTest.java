@@ -5,6 +5,7 @@ import static io.keplerfs.disk.DiskFixture.idOf;
 import static io.keplerfs.disk.DiskFixture.randomBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -90,8 +91,9 @@ class SharedContentTest {
     private void isCheap(Runnable work) throws SQLException {
         assertThat(stepsOf(work)).isBetween(1L, (long) MANY / 10);
         DigestCell cell = DigestCell.of(SHARED);
+        boolean live = tables.chunks().find(SHARED).orElseThrow().state() == ChunkRow.State.LIVE;
         Digest counted = tables.digests().references(cell, null, Integer.MAX_VALUE).stream()
-                .map(reference -> Digest.of(SHARED, reference.pin().upload(), true))
+                .map(reference -> Digest.of(SHARED, reference.pin().upload(), live))
                 .reduce(Digest.ZERO, Digest::plus);
         assertThat(tables.digests().cells(DigestKind.CHUNKS, cell.partition()).get(cell.number()))
                 .isEqualTo(counted);
