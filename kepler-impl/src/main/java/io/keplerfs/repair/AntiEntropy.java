@@ -217,7 +217,8 @@ public final class AntiEntropy implements PausableJob {
         // The hints of an evicted node are lost with it, so any owner may lack something then.
         boolean nobodyLost = owned != null
                 && view.epoch() == owned.view().epoch() + 1
-                && Set.copyOf(view.ids()).containsAll(owned.view().owners());
+                && owned.view().ids().stream()
+                        .allMatch(member -> view.has(member) || view.departed().contains(member));
         OwnedPartitions mine = new OwnedPartitions(node, view, informedView);
         Map<NodeId, BitSet> wanted = mine.sources();
         Set<NodeId> sources = Set.copyOf(wanted.keySet());
@@ -246,6 +247,7 @@ public final class AntiEntropy implements PausableJob {
             Pairing known = pairings.get(topic, peer);
             if (known != null && partitions.stream().allMatch(known.partitions::get)) {
                 known.partitions = partitions;
+                known.partitionCount = partitions.cardinality();
             } else {
                 pairings.put(topic, peer, new Pairing(node, peer, topic, partitions, urgent.test(peer)));
             }
@@ -341,8 +343,8 @@ public final class AntiEntropy implements PausableJob {
         long total = 0;
         long done = 0;
         for (Pairing pairing : pairings.values()) {
-            total += pairing.partitions.cardinality();
-            done += pairing.doneInRound ? pairing.partitions.cardinality() : 0;
+            total += pairing.partitionCount;
+            done += pairing.doneInRound ? pairing.partitionCount : 0;
         }
         long bytes = roundBytes + (running == null ? 0 : running.bytes());
         long found = roundMissing + (running == null ? 0 : running.missing());

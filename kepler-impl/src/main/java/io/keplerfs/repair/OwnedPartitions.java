@@ -31,12 +31,15 @@ final class OwnedPartitions {
         this.view = view;
         this.before = informed != null && informed.clusterId().equals(view.clusterId()) ? informed : null;
         boolean skippedViews = before == null || view.epoch() > before.epoch() + 1;
-        for (int partition = 0; partition < view.ring().partitions(); partition++) {
-            if (view.ring().owners(partition).contains(node.self())) {
-                owned.set(partition);
-                gained.set(partition, !earlierOwners(partition).contains(node.self()));
-                orphaned.set(
-                        partition, skippedViews || (gained.get(partition) && !mostEarlierOwners(partition, view::has)));
+        for (int first = 0, end; first < view.ring().partitions(); first = end) {
+            end = Math.min(
+                    view.ring().rangeEnd(first),
+                    (before == null ? view : before).ring().rangeEnd(first));
+            if (view.ring().owners(first).contains(node.self())) {
+                boolean isNew = !earlierOwners(first).contains(node.self());
+                owned.set(first, end);
+                gained.set(first, end, isNew);
+                orphaned.set(first, end, skippedViews || (isNew && !mostEarlierOwners(first, view::has)));
             }
         }
     }

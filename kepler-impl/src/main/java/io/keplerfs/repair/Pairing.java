@@ -25,6 +25,7 @@ final class Pairing {
     final NodeId peer;
     final Topic topic;
     BitSet partitions;
+    int partitionCount;
     long dueNanos;
     boolean reachable;
 
@@ -57,6 +58,7 @@ final class Pairing {
         this.peer = peer;
         this.topic = topic;
         this.partitions = partitions;
+        this.partitionCount = partitions.cardinality();
         this.reachable = node.rpc().reachable(peer);
         this.beganNanos = loop.nanoTime();
         this.restedNanos = beganNanos;

@@ -35,11 +35,6 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
         return views.ownership().filter(ownership -> ownership.next().isEmpty()).map(Ownership::current);
     }
 
-    /** Whether this view is still the current one and no ownership is moving. */
-    boolean isSettled(View view) {
-        return settledView().filter(now -> now.epoch() == view.epoch()).isPresent();
-    }
-
     /** The nodes that must hold a copy of the chunk in this view. */
     static List<NodeId> owners(View view, ChunkId chunk) {
         return view.ring().owners(view.ring().partitionOf(chunk));
@@ -48,11 +43,12 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
     /** Those of the partitions that each other node owns in this view. */
     Map<NodeId, BitSet> byOwner(View view, BitSet partitions) {
         Map<NodeId, BitSet> owned = new HashMap<>();
-        partitions.stream()
-                .forEach(partition -> view.ring()
-                        .owners(partition)
-                        .forEach(owner -> owned.computeIfAbsent(owner, first -> new BitSet())
-                                .set(partition)));
+        for (int first = partitions.nextSetBit(0), end; first >= 0; first = partitions.nextSetBit(end)) {
+            end = Math.min(view.ring().rangeEnd(first), partitions.nextClearBit(first));
+            for (NodeId owner : view.ring().owners(first)) {
+                owned.computeIfAbsent(owner, none -> new BitSet()).set(first, end);
+            }
+        }
         owned.remove(self());
         return owned;
     }

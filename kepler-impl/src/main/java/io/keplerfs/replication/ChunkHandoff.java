@@ -97,14 +97,6 @@ public final class ChunkHandoff {
         return queue.isLong() ? CompletableFuture.completedFuture(null) : hint(chunk, pin, owners, priority, reason);
     }
 
-    /** Records the reference durably at the node, and completes with whether the node has the bytes. */
-    public CompletableFuture<Boolean> pin(NodeId node, ChunkRef chunk, Pin pin) {
-        return client.pin(node, chunk, pin, false)
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NoRoomException
-                        ? CompletableFuture.completedFuture(false)
-                        : CompletableFuture.failedFuture(failure));
-    }
-
     /** The tasks of {@link #hint}, for a caller that adds several at once. */
     public List<QueueRow> hints(ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
         WireWriter id = new WireWriter().chunk(chunk.id()).uint(chunk.sizeBytes());
@@ -182,9 +174,13 @@ public final class ChunkHandoff {
         WireReader id = new WireReader(task.id());
         ChunkRef chunk = new ChunkRef(id.chunk(), id.uint());
         Pin pin = ChunkMessages.readPin(id);
+        // A task for this node stands for all references of its chunk, and others may be left.
         return store.read(tables -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
-                .thenCompose(
-                        released -> released ? CompletableFuture.completedFuture(null) : deliver(task, chunk, pin));
+                .thenCompose(released -> !released
+                        ? deliver(task, chunk, pin)
+                        : task.target().equals(store.nodeId())
+                                ? deliverMove(task)
+                                : CompletableFuture.completedFuture(null));
     }
 
     private CompletableFuture<Void> deliver(QueueRow task, ChunkRef chunk, Pin pin) {

@@ -105,6 +105,15 @@ public final class Ring {
         return 1 << partitionBits;
     }
 
+    /** Returns the first partition after this one that has other owners. It looks no further than 64 partitions. */
+    public int rangeEnd(int partition) {
+        int end = partition + 1;
+        while (end < Math.min(partitions(), partition + 64) && owners(end).equals(owners(partition))) {
+            end++;
+        }
+        return end;
+    }
+
     /** Returns the partition of a chunk. */
     public int partitionOf(ChunkId chunk) {
         return partitionAt(chunk.prefix());

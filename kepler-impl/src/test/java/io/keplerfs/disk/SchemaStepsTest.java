@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.AcceptedBallot;
+import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Fold;
@@ -133,6 +134,9 @@ class SchemaStepsTest {
         try (Store store = DiskStore.open(DiskFixture.options(root))) {
             List<Pin> pins = done(store.read(tables -> tables.pins(chunk)));
             assertThat(pins).containsExactly(new Pin(WRITE, "photos", "cat"));
+            List<Digest> cells = done(store.read(tables ->
+                    tables.digestCells(DigestKind.CHUNKS, DigestCell.of(chunk).partition())));
+            assertThat(cells).as("it counts without its bytes").contains(Digest.of(chunk, WRITE, false));
             List<ChunkId> unneeded = done(store.write(tables -> tables.release(WRITE, 100)));
             assertThat(unneeded).containsExactly(chunk);
             List<Pin> after = done(store.read(tables -> tables.pins(chunk)));

@@ -154,4 +154,21 @@ class OneComparisonTest {
         cluster.until(left);
         assertThat(List.of(1, 2, 3)).allMatch(node -> cluster.isLive(node, chunk));
     }
+
+    @Test
+    void aQueuedCopyOfSharedContentOutlivesTheReleaseOfItsFirstReference() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        ChunkId chunk = chunks(ofChunks(1)).get(0);
+        cluster.node(2).parts.queue().pauseCopies();
+        cluster.node(1).store().writeChunk(chunk, ByteBuffer.wrap(ofChunks(1)));
+        List.of(1, 2).forEach(upload -> cluster.node(1).store().write(tables -> tables.pin(chunk, pin(upload))));
+        cluster.node(2).antiEntropy.startNow();
+        cluster.pass(Duration.ofSeconds(5));
+
+        cluster.await(cluster.node(2).store().write(tables -> tables.release(pin(1).upload(), 1)));
+        cluster.node(2).parts.queue().resumeCopies();
+        cluster.pass(Duration.ofSeconds(5));
+
+        assertThat(cluster.isLive(2, chunk)).isTrue();
+    }
 }
