@@ -1,8 +1,7 @@
 package io.keplerfs.repair;
 
-import io.keplerfs.repair.DigestMessages.CellItems;
+import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.Lacking;
-import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.rpc.MessageKind;
@@ -15,7 +14,6 @@ import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -85,23 +83,13 @@ final class DigestClient {
         });
     }
 
-    CompletableFuture<CellItems> items(List<DigestCell> cells, Digest after) {
-        WireWriter out = question(DigestMessages.ITEMS, DigestKind.REGISTERS)
-                .list(cells, (writer, cell) -> writer.uint(cell.index()));
-        DigestMessages.write(out, after);
-        return ask(out, in -> {
-            CellItems items = CellItems.read(in);
-            boolean advances = !items.cells().isEmpty() && items.cells().size() <= cells.size();
-            if (!advances
-                    || (items.partial()
-                            && items.cells().get(items.cells().size() - 1).isEmpty())) {
-                throw new MalformedMessageException("the answer is about other cells than the request");
-            }
-            return items;
-        });
+    CompletableFuture<List<Item>> items(List<DigestCell> cells, Item after) {
+        WireWriter out = question(DigestMessages.ITEMS, DigestKind.REGISTERS);
+        after.write(out.list(cells, (writer, cell) -> writer.uint(cell.index())));
+        return ask(out, in -> in.list(Item::read));
     }
 
-    CompletableFuture<List<RegisterEntry>> registers(List<MissingItems> wanted) {
+    CompletableFuture<List<RegisterEntry>> registers(List<Item> wanted) {
         WireWriter out = question(DigestMessages.REGISTERS, DigestKind.REGISTERS);
         return ask(out.list(wanted, (writer, each) -> each.write(writer)), in -> in.list(RegisterEntry::read));
     }

@@ -5,11 +5,11 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Sets;
 import io.keplerfs.loop.Loop;
-import io.keplerfs.repair.DigestMessages.CellItems;
-import io.keplerfs.repair.DigestMessages.MissingItems;
+import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.repair.RegisterRepair.ImportResult;
+import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -17,20 +17,18 @@ import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +43,9 @@ import org.slf4j.LoggerFactory;
 final class DigestComparison {
     /** At most 4,000 rows a second compete with requests. */
     private static final Duration PAUSE_PER_ROW = Duration.ofNanos(250_000);
+
+    /** Cells whose rows are summed in one snapshot. */
+    private static final int CHECKED_CELLS = 16;
 
     private static final Logger log = LoggerFactory.getLogger(DigestComparison.class);
 
@@ -134,12 +135,19 @@ final class DigestComparison {
     private CompletableFuture<Void> compareCells(List<Integer> partitions) {
         return client.cells(topic.kind, partitions)
                 .thenCompose(theirs -> store.read(tables -> differingCells(tables, partitions, theirs)))
-                .thenCompose(differing -> inBatches(
-                        differing,
-                        DigestMessages.MAX_CELLS,
-                        cells -> topic.kind == DigestKind.CHUNKS
-                                ? sendReferences(cells)
-                                : compareItems(cells, Digest.ZERO)));
+                .thenCompose(differing -> inBatches(differing, DigestMessages.MAX_CELLS, this::reconcile));
+    }
+
+    private CompletableFuture<Void> reconcile(List<DigestCell> cells) {
+        return loop.forEach(
+                        Lists.partition(cells, CHECKED_CELLS),
+                        some -> store.read(tables -> {
+                            some.forEach(cell -> checkCell(tables, cell));
+                            return true;
+                        }))
+                .thenCompose(checked -> topic.kind == DigestKind.CHUNKS
+                        ? sendReferences(cells)
+                        : compareItems(cells, new Item(cells.get(0), Digest.ZERO)));
     }
 
     private List<DigestCell> differingCells(
@@ -154,11 +162,7 @@ final class DigestComparison {
                     tables.digests(topic.kind, partition, partition + 1).getOrDefault(partition, Digest.ZERO));
             for (int number = 0; number < mine.size(); number++) {
                 if (!mine.get(number).equals(theirs.get(i).get(number))) {
-                    DigestCell cell = new DigestCell(topic.kind, partition, number);
-                    differing.add(cell);
-                    if (topic == Topic.TAKE_REFERENCES) {
-                        checkReferences(tables, cell, mine.get(number));
-                    }
+                    differing.add(new DigestCell(topic.kind, partition, number));
                 }
             }
         }
@@ -166,12 +170,17 @@ final class DigestComparison {
     }
 
     /** Leaves out the cells of content that very many files share. */
-    private void checkReferences(Store.Snapshot tables, DigestCell cell, Digest sum) {
-        List<Digest> items = tables.referencesIn(cell, null, DigestMessages.MAX_ITEMS).stream()
-                .map(each -> Digest.of(each.chunk(), each.pin().upload(), tables.isLive(each.chunk())))
-                .toList();
-        if (items.size() < DigestMessages.MAX_ITEMS) {
-            checkSum(cell.partition(), items, sum);
+    private void checkCell(Store.Snapshot tables, DigestCell cell) {
+        List<Digest> items = cell.kind() == DigestKind.REGISTERS
+                ? Lists.transform(tables.registersIn(cell), AcceptedBallot::digest)
+                : tables.referencesIn(cell, null, DigestMessages.MAX_ITEMS).stream()
+                        .map(each -> Digest.of(each.chunk(), each.pin().upload(), tables.isLive(each.chunk())))
+                        .toList();
+        if (cell.kind() == DigestKind.REGISTERS || items.size() < DigestMessages.MAX_ITEMS) {
+            checkSum(
+                    cell.partition(),
+                    items,
+                    tables.digestCells(cell.kind(), cell.partition()).get(cell.number()));
         }
     }
 
@@ -222,51 +231,30 @@ final class DigestComparison {
                         .forEach(chunk -> lacking.add(DigestCell.of(chunk).partition())));
     }
 
-    private CompletableFuture<Void> compareItems(List<DigestCell> cells, Digest after) {
-        return client.items(cells, after).thenCompose(theirs -> {
-            int answered = theirs.cells().size();
-            List<DigestCell> rest = cells.subList(theirs.partial() ? answered - 1 : answered, cells.size());
-            Digest next = theirs.partial() ? Collections.max(theirs.cells().get(answered - 1)) : Digest.ZERO;
-            return store.read(tables -> missingItems(tables, cells, after, theirs))
-                    .thenCompose(items -> {
-                        missing.addAndGet(topic.gives ? 0 : items.size());
-                        return inBatches(items, DigestMessages.MAX_ROWS, this::sendRegisters);
-                    })
-                    .thenCompose(done -> inBatches(rest, DigestMessages.MAX_CELLS, more -> compareItems(more, next)));
-        });
+    private CompletableFuture<Void> compareItems(List<DigestCell> cells, Item after) {
+        return client.items(cells, after)
+                .thenCompose(theirs -> store.read(tables -> DigestServer.items(tables, cells, after))
+                        .thenCompose(mine ->
+                                topic.gives ? sendMissing(cells, mine, theirs) : sendMissing(cells, theirs, mine)));
     }
 
-    private record Item(DigestCell cell, Digest digest) {}
-
-    /** The items that the receiving side lacks, as far as the answer reaches. */
-    private List<Item> missingItems(Store.Snapshot tables, List<DigestCell> cells, Digest after, CellItems answer) {
-        List<Item> items = new ArrayList<>();
-        for (int i = 0; i < answer.cells().size(); i++) {
-            DigestCell cell = cells.get(i);
-            List<Digest> all = DigestServer.digests(tables, cell);
-            checkSum(
-                    cell.partition(),
-                    all,
-                    tables.digestCells(cell.kind(), cell.partition()).get(cell.number()));
-            NavigableSet<Digest> theirs = new TreeSet<>(answer.cells().get(i));
-            NavigableSet<Digest> mine = new TreeSet<>(all).tailSet(i == 0 ? after : Digest.ZERO, false);
-            if (answer.partial() && i == answer.cells().size() - 1) {
-                mine = mine.headSet(theirs.last(), true);
-            }
-            (topic.gives ? Sets.difference(mine, theirs) : Sets.difference(theirs, mine))
-                    .forEach(digest -> items.add(new Item(cell, digest)));
-        }
-        return items;
+    /** Compares two pages of items as far as both reach, and goes on from there. */
+    private CompletableFuture<Void> sendMissing(List<DigestCell> cells, List<Item> ofSender, List<Item> ofReceiver) {
+        Optional<Item> end = Stream.of(ofSender, ofReceiver)
+                .filter(page -> page.size() == DigestMessages.MAX_ITEMS)
+                .map(page -> page.get(page.size() - 1))
+                .min(Item.ORDER);
+        Set<Item> known = new HashSet<>(ofReceiver);
+        List<Item> items = ofSender.stream()
+                .filter(item -> !known.contains(item) && Item.ORDER.compare(item, end.orElse(item)) <= 0)
+                .toList();
+        missing.addAndGet(topic.gives ? 0 : items.size());
+        return inBatches(items, DigestMessages.MAX_ROWS, this::sendRegisters)
+                .thenCompose(sent -> inBatches(end.stream().toList(), 1, last -> compareItems(cells, last.get(0))));
     }
 
     private CompletableFuture<Void> sendRegisters(List<Item> items) {
-        Map<DigestCell, List<Digest>> byCell = new LinkedHashMap<>();
-        items.forEach(item ->
-                byCell.computeIfAbsent(item.cell(), first -> new ArrayList<>()).add(item.digest()));
-        List<MissingItems> wanted = byCell.entrySet().stream()
-                .map(cell -> new MissingItems(cell.getKey(), cell.getValue()))
-                .toList();
-        return (topic.gives ? giveRegisters(wanted) : takeRegisters(wanted)).thenCompose(rows -> {
+        return (topic.gives ? giveRegisters(items) : takeRegisters(items)).thenCompose(rows -> {
             Set<Digest> sent = rows.stream().map(RegisterEntry::digest).collect(Collectors.toSet());
             // Some values did not fit into the answer. If none came, all have changed meanwhile.
             List<Item> rest = items.stream()
@@ -277,9 +265,8 @@ final class DigestComparison {
         });
     }
 
-    private CompletableFuture<List<RegisterEntry>> takeRegisters(List<MissingItems> wanted) {
-        Set<Digest> asked =
-                wanted.stream().flatMap(each -> each.items().stream()).collect(Collectors.toSet());
+    private CompletableFuture<List<RegisterEntry>> takeRegisters(List<Item> wanted) {
+        Set<Digest> asked = wanted.stream().map(Item::digest).collect(Collectors.toSet());
         return client.registers(wanted)
                 .thenApply(rows -> rows.stream()
                         .filter(row -> asked.contains(row.digest()))
@@ -291,7 +278,7 @@ final class DigestComparison {
                         }));
     }
 
-    private CompletableFuture<List<RegisterEntry>> giveRegisters(List<MissingItems> wanted) {
+    private CompletableFuture<List<RegisterEntry>> giveRegisters(List<Item> wanted) {
         return store.read(tables -> DigestServer.registers(tables, wanted))
                 .thenCompose(rows -> CompletableFuture.allOf(
                                 rows.stream().map(this::giveRegister).toArray(CompletableFuture[]::new))

@@ -13,6 +13,7 @@ import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -32,10 +33,9 @@ import java.util.stream.IntStream;
  *   answer    list of (uint partition | digest), zeros left out
  * 1 cells     list of uint partition, at most 64
  *   answer    for each partition: long which of the 64 are not zero, bit 0 = cell 0 | those, by number
- * 2 items     list of uint cell of registers, at most 256 | digest after
- *   answer    list of (list of digest, ascending) | bool partial
- *             of the first cell only those above "after" | if partial, the last cell has more
- * 3 registers list of wanted
+ * 2 items     list of uint cell of registers, ascending, at most 256 | item after
+ *   answer    list of item, ascending, 16,384 unless they are the last ones
+ * 3 registers list of item, at most 200
  *   answer    list of (register | ballot accepted | bytes value), some of those that are still there
  * 4 references list of uint cell, ascending, at most 256 | bool has cursor | [ reference ]
  *   answer    list of entry, 200 unless they are the last ones
@@ -47,7 +47,7 @@ import java.util.stream.IntStream;
  * reference   chunk | uuid upload | text bucket | text key | u8 state: 0 INTENT, 1 REF, 2 DROPPED | long since
  * entry       reference | uint size, 0 without a live copy | bool old
  * lacking     list of chunk | long hashed bytes
- * wanted      uint cell | list of digest, at most 200 digests in all
+ * item        uint cell | digest
  * digest      16 bytes
  * </pre>
  */
@@ -69,7 +69,7 @@ final class DigestMessages {
     static final int MAX_PARTITIONS = 64;
 
     static final int MAX_CELLS = 256;
-    /** Limit for one answer, 256 KB. A larger cell takes several answers. */
+    /** Limit for one answer, 300 KB. A larger cell takes several answers. */
     static final int MAX_ITEMS = 16_384;
     /** Limit for the rows of one answer, so that the caller stores them quickly. */
     static final int MAX_ROWS = 200;
@@ -93,24 +93,17 @@ final class DigestMessages {
         }
     }
 
-    record CellItems(List<List<Digest>> cells, boolean partial) {
+    /** One register with its accepted ballot, by its hash. */
+    record Item(DigestCell cell, Digest digest) {
+        static final Comparator<Item> ORDER =
+                Comparator.comparing((Item item) -> item.cell().index()).thenComparing(Item::digest);
+
         void write(WireWriter out) {
-            out.list(cells, (writer, cell) -> writer.list(cell, DigestMessages::write))
-                    .bool(partial);
+            DigestMessages.write(out.uint(cell.index()), digest);
         }
 
-        static CellItems read(WireReader in) {
-            return new CellItems(in.list(reader -> reader.list(DigestMessages::digest)), in.bool());
-        }
-    }
-
-    record MissingItems(DigestCell cell, List<Digest> items) {
-        void write(WireWriter out) {
-            out.uint(cell.index()).list(items, DigestMessages::write);
-        }
-
-        static MissingItems read(WireReader in, DigestKind kind) {
-            return new MissingItems(readCell(in, kind), in.list(DigestMessages::digest));
+        static Item read(WireReader in) {
+            return new Item(readCell(in, DigestKind.REGISTERS), DigestMessages.digest(in));
         }
     }
 

@@ -2,9 +2,8 @@ package io.keplerfs.repair;
 
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.OwnershipStageGate;
-import io.keplerfs.repair.DigestMessages.CellItems;
+import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.Lacking;
-import io.keplerfs.repair.DigestMessages.MissingItems;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.replication.ChunkRef;
@@ -25,7 +24,6 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -89,8 +87,8 @@ final class DigestServer {
                 case DigestMessages.ROOTS -> answerRoots(DigestMessages.readPartitions(in));
                 case DigestMessages.CELLS ->
                     answerCells(list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS));
-                case DigestMessages.ITEMS -> answerItems(cells(), DigestMessages.digest(in));
-                case DigestMessages.REGISTERS -> answerRegisters(in.list(each -> MissingItems.read(each, kind)));
+                case DigestMessages.ITEMS -> answerItems(cells(), Item.read(in));
+                case DigestMessages.REGISTERS -> answerRegisters(list(Item::read, DigestMessages.MAX_ROWS));
                 case DigestMessages.REFERENCES ->
                     answerReferences(cells(), in.bool() ? DigestMessages.readReference(in) : null);
                 case DigestMessages.OFFER -> answerOffer(list(ReferenceEntry::read, DigestMessages.MAX_ROWS));
@@ -111,12 +109,13 @@ final class DigestServer {
                     .thenAccept(all -> all.forEach(cells -> DigestMessages.writeCells(out, cells)));
         }
 
-        private CompletableFuture<Void> answerItems(List<DigestCell> cells, Digest after) {
-            return read(tables -> items(tables, cells, after)).thenAccept(items -> items.write(out));
+        private CompletableFuture<Void> answerItems(List<DigestCell> cells, Item after) {
+            return read(tables -> items(tables, cells, after))
+                    .thenAccept(items -> out.list(items, (writer, item) -> item.write(writer)));
         }
 
-        private CompletableFuture<Void> answerRegisters(List<MissingItems> wanted) {
-            limit(wanted.stream().mapToInt(each -> each.items().size()).sum(), DigestMessages.MAX_ROWS);
+        private CompletableFuture<Void> answerRegisters(List<Item> wanted) {
+
             return read(tables -> registers(tables, wanted))
                     .thenAccept(rows -> out.list(rows, (writer, row) -> row.write(writer)));
         }
@@ -167,14 +166,10 @@ final class DigestServer {
 
         private <T> List<T> list(Function<WireReader, T> item, int most) {
             List<T> items = in.list(item);
-            limit(items.size(), most);
+            if (items.size() > most) {
+                throw new MalformedMessageException("asked about " + items.size() + " items, the limit is " + most);
+            }
             return items;
-        }
-    }
-
-    private static void limit(int count, int most) {
-        if (count > most) {
-            throw new MalformedMessageException("asked about " + count + " items, the limit is " + most);
         }
     }
 
@@ -186,42 +181,26 @@ final class DigestServer {
         return roots;
     }
 
-    /** The items of a cell of registers, ascending. */
-    static List<Digest> digests(Store.Snapshot tables, DigestCell cell) {
-        return tables.registersIn(cell).stream()
-                .map(AcceptedBallot::digest)
-                .sorted()
+    /** The next items in these cells of registers. Fewer than a full page are the last ones. */
+    static List<Item> items(Store.Snapshot tables, List<DigestCell> ascending, Item after) {
+        return ascending.stream()
+                .filter(cell -> cell.index() >= after.cell().index())
+                .flatMap(cell -> tables.registersIn(cell).stream()
+                        .map(register -> new Item(cell, register.digest()))
+                        .sorted(Item.ORDER))
+                .filter(item -> Item.ORDER.compare(item, after) > 0)
+                .limit(DigestMessages.MAX_ITEMS)
                 .toList();
     }
 
-    private static CellItems items(Store.Snapshot tables, List<DigestCell> cells, Digest after) {
-        List<List<Digest>> answered = new ArrayList<>();
-        int room = DigestMessages.MAX_ITEMS;
-        for (DigestCell cell : cells) {
-            Digest above = answered.isEmpty() ? after : Digest.ZERO;
-            List<Digest> rest = digests(tables, cell).stream()
-                    .filter(item -> item.compareTo(above) > 0)
-                    .toList();
-            if (rest.size() > room) {
-                if (room > 0) {
-                    answered.add(rest.subList(0, room));
-                }
-                return new CellItems(answered, room > 0);
-            }
-            answered.add(rest);
-            room -= rest.size();
-        }
-        return new CellItems(answered, false);
-    }
-
     /** The rows of those items that are still there, as far as they fit into one answer. */
-    static List<RegisterEntry> registers(Store.Snapshot tables, List<MissingItems> wanted) {
+    static List<RegisterEntry> registers(Store.Snapshot tables, List<Item> wanted) {
         List<RegisterEntry> rows = new ArrayList<>();
         int bytes = 0;
-        for (MissingItems each : wanted) {
-            Set<Digest> items = new HashSet<>(each.items());
-            for (AcceptedBallot item : tables.registersIn(each.cell())) {
-                if (bytes < DigestMessages.MAX_VALUE_BYTES && items.contains(item.digest())) {
+        Set<Item> items = Set.copyOf(wanted);
+        for (DigestCell cell : wanted.stream().map(Item::cell).distinct().toList()) {
+            for (AcceptedBallot item : tables.registersIn(cell)) {
+                if (bytes < DigestMessages.MAX_VALUE_BYTES && items.contains(new Item(cell, item.digest()))) {
                     RegisterRow row = tables.register(item.key());
                     rows.add(new RegisterEntry(row.key(), row.accepted(), row.value()));
                     bytes += row.value().length;

@@ -75,9 +75,9 @@ public final class GarbageCollector {
         return store.usage().isNearlyFull() ? Comparators.min(usually, retention.trashWhenNearlyFull()) : usually;
     }
 
-    /** After each batch, clients have the disk for half as long as the batch took. */
+    /** After each batch, clients have the disk for a third of the time that it took. */
     private Duration rest(long beganNanos) {
-        return Duration.ofNanos((loop.nanoTime() - beganNanos) / 2);
+        return Duration.ofNanos((loop.nanoTime() - beganNanos) / 3);
     }
 
     private void pass() {

@@ -4,7 +4,6 @@ import io.keplerfs.loop.Loop;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
-import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -13,6 +12,7 @@ import io.keplerfs.wire.MalformedMessageException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,17 +23,12 @@ import org.slf4j.LoggerFactory;
  * <p>A value arrives as a late accept. The acceptor refuses it where it would undo something: below a promise, below an accepted
  * value, or below the floor that removed tombstones leave.
  */
-final class RegisterRepair {
+record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStageGate gate) {
     /** A younger value is probably still arriving by itself. */
     static final Duration YOUNG = Duration.ofMinutes(1);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(RegisterRepair.class);
-
-    private final Loop loop;
-    private final Store store;
-    private final Registers registers;
-    private final OwnershipStageGate gate;
 
     /**
      * Counts what was done about some differences.
@@ -44,17 +39,13 @@ final class RegisterRepair {
      */
     record ImportResult(int taken, int retry, int skipped) {
         static final ImportResult NOTHING = new ImportResult(0, 0, 0);
+        static final ImportResult TAKEN = new ImportResult(1, 0, 0);
+        static final ImportResult RETRY = new ImportResult(0, 1, 0);
+        static final ImportResult SKIPPED = new ImportResult(0, 0, 1);
 
         ImportResult plus(ImportResult other) {
             return new ImportResult(taken + other.taken, retry + other.retry, skipped + other.skipped);
         }
-    }
-
-    RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStageGate gate) {
-        this.loop = loop;
-        this.store = store;
-        this.registers = registers;
-        this.gate = gate;
     }
 
     /** @param stage in which the rows were read. In a later one they are ignored. */
@@ -72,71 +63,53 @@ final class RegisterRepair {
             value = RegisterValue.decode(row.value());
         } catch (MalformedMessageException damaged) {
             log.warn("another owner's value of {} is unreadable: {}", row.key(), damaged.getMessage());
-            return CompletableFuture.completedFuture(new ImportResult(0, 0, 1));
+            return CompletableFuture.completedFuture(ImportResult.SKIPPED);
         }
         return registers
                 .offerIn(stage, row.key(), row.accepted(), value, store.nodeId(), TIMEOUT)
                 .thenCompose(offered -> switch (offered) {
-                    case TAKEN -> CompletableFuture.completedFuture(new ImportResult(1, 0, 0));
+                    case TAKEN -> CompletableFuture.completedFuture(ImportResult.TAKEN);
                     // This disk is full, so writing the value again on every owner would not help.
-                    case TURNED_AWAY -> retry();
+                    case TURNED_AWAY -> CompletableFuture.completedFuture(ImportResult.RETRY);
                     case REFUSED -> handleRefusal(stage, row, value);
                 });
     }
 
-    private enum RefusalReason {
-        STAGE_ENDED,
-        NEWER_NOW,
-        BUSY,
-        NO_ROOM,
-        BELOW_FLOOR,
-        PROMISED
-    }
-
     private CompletableFuture<ImportResult> handleRefusal(long stage, RegisterEntry theirs, RegisterValue value) {
-        long young = loop.time().millis() - YOUNG.toMillis();
-        return store.read(tables -> reasonOf(tables, stage, theirs, value, young))
-                .thenCompose(reason -> switch (reason) {
-                    case NEWER_NOW -> CompletableFuture.completedFuture(ImportResult.NOTHING);
-                    case BUSY, NO_ROOM, STAGE_ENDED -> retry();
-                    // A tombstone that this node has removed. The other owners remove it too once all agree.
-                    case BELOW_FLOOR -> CompletableFuture.completedFuture(new ImportResult(0, 0, 1));
-                    // A full round writes the current value again, above the promise or the floor.
-                    case PROMISED ->
-                        registers
-                                .resolve(theirs.key(), RegisterValue.NONE.id(), TIMEOUT)
-                                .thenCompose(result ->
-                                        result instanceof WriteFateResult.Resolved ? countIfStored(theirs) : retry());
-                });
+        return store.read(tables -> explainRefusal(tables, stage, theirs, value))
+                .thenCompose(
+                        result -> result.map(CompletableFuture::completedFuture).orElseGet(() -> writeAgain(theirs)));
     }
 
-    /** The round may have succeeded on a majority without this node. */
-    private CompletableFuture<ImportResult> countIfStored(RegisterEntry theirs) {
-        return store.read(tables -> tables.register(theirs.key()).accepted().compareTo(theirs.accepted()) >= 0
-                ? new ImportResult(1, 0, 0)
-                : new ImportResult(0, 1, 0));
-    }
-
-    private static CompletableFuture<ImportResult> retry() {
-        return CompletableFuture.completedFuture(new ImportResult(0, 1, 0));
-    }
-
-    private RefusalReason reasonOf(
-            Store.Snapshot tables, long stage, RegisterEntry theirs, RegisterValue value, long youngMillis) {
+    /** Empty if only a promise or the floor is in the way. */
+    private Optional<ImportResult> explainRefusal(
+            Store.Snapshot tables, long stage, RegisterEntry theirs, RegisterValue value) {
         RegisterRow mine = tables.register(theirs.key());
-        boolean untouched = mine.promised().isZero() && mine.accepted().isZero();
-        if (gate.stage(tables) != stage) {
-            return RefusalReason.STAGE_ENDED;
-        } else if (mine.accepted().compareTo(theirs.accepted()) >= 0) {
-            return RefusalReason.NEWER_NOW;
-        } else if (Math.max(mine.promised().millis(), theirs.accepted().millis()) > youngMillis) {
-            return RefusalReason.BUSY;
-        } else if (untouched && value.absent()) {
-            return RefusalReason.BELOW_FLOOR;
+        long ageMillis = loop.time().millis()
+                - Math.max(mine.promised().millis(), theirs.accepted().millis());
+        if (has(tables, theirs)) {
+            return Optional.of(ImportResult.NOTHING);
+        } else if (gate.stage(tables) != stage || ageMillis < YOUNG.toMillis()) {
+            return Optional.of(ImportResult.RETRY);
+        } else if (mine.promised().isZero() && mine.accepted().isZero() && value.absent()) {
+            // A tombstone that this node has removed. The other owners remove it too once all agree.
+            return Optional.of(ImportResult.SKIPPED);
         }
         // On a full disk only tombstones are accepted. Any other value would be written on every owner but this one.
         boolean room = value.absent() || store.usage().hasRoomForCopy(theirs.value().length);
-        return room ? RefusalReason.PROMISED : RefusalReason.NO_ROOM;
+        return room ? Optional.empty() : Optional.of(ImportResult.RETRY);
+    }
+
+    /** A full round writes the current value under a higher ballot. It may succeed on a majority without this node. */
+    private CompletableFuture<ImportResult> writeAgain(RegisterEntry theirs) {
+        return registers
+                .resolve(theirs.key(), RegisterValue.NONE.id(), TIMEOUT)
+                .thenCompose(
+                        result -> store.read(tables -> has(tables, theirs) ? ImportResult.TAKEN : ImportResult.RETRY));
+    }
+
+    private static boolean has(Store.Snapshot tables, RegisterEntry theirs) {
+        return tables.register(theirs.key()).accepted().compareTo(theirs.accepted()) >= 0;
     }
 
     /** Completes with whether the owner has this value of a draining node now, or a newer one. */

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.memory.MemoryStore;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.DigestComparison.Topic;
-import io.keplerfs.repair.DigestMessages.MissingItems;
+import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
@@ -335,13 +335,10 @@ class DigestComparisonTest {
     @Test
     void refusesTooManyItemsInOneRequest() {
         DigestClient client = owners.client(mine, theirs, 2);
-        List<Digest> many = java.util.Collections.nCopies(DigestMessages.MAX_ROWS + 1, new Digest(1, 2));
-        DigestCell cell = DigestCell.of(key(1));
+        List<Item> many =
+                Collections.nCopies(DigestMessages.MAX_ROWS + 1, new Item(DigestCell.of(key(1)), new Digest(1, 2)));
 
-        assertThatThrownBy(() -> client.registers(List.of(new MissingItems(cell, many))))
-                .hasMessageContaining("the limit is");
-        assertThat(client.registers(List.of(new MissingItems(cell, many.subList(1, 3))))
-                        .join())
-                .isEmpty();
+        assertThatThrownBy(() -> client.registers(many)).hasMessageContaining("the limit is");
+        assertThat(client.registers(many.subList(1, 3)).join()).isEmpty();
     }
 }
