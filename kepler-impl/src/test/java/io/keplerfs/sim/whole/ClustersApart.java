@@ -55,7 +55,7 @@ final class ClustersApart {
         clusters.forEach(cluster -> await(cluster.get(0).cluster().createBucketAsync(WholeSimulation.BUCKET)));
     }
 
-    private WholeNode newNode(boolean founds) {
+    WholeNode newNode(boolean founds) {
         WholeNode node = new WholeNode(
                 new WholeNode.World(
                         loop,

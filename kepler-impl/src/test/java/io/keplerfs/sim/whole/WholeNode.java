@@ -1,5 +1,7 @@
 package io.keplerfs.sim.whole;
 
+import java.util.function.UnaryOperator;
+import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.files.ApplicationCalls;
@@ -56,7 +58,12 @@ final class WholeNode {
     private final boolean founds;
     final DiskContent diskContent = new DiskContent();
     final SimDisk.DiskFaults diskFaults = new SimDisk.DiskFaults();
-    private SimProcess life;
+    /** For the next start. */
+RetentionTimes retention = WholeSimulation.AGES;
+/** Wraps the store at the next start. */
+UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
+
+private SimProcess life;
     private @Nullable SimDisk disk;
     private @Nullable NodeParts parts;
     private Duration skew = Duration.ZERO;
@@ -135,16 +142,14 @@ final class WholeNode {
                 new Semaphore(BUFFERS),
                 new AsyncSemaphore(BUFFERS, "too many reads"),
                 new AsyncSemaphore(2, "too many listings"),
-                WholeSimulation.AGES.upload(),
+                retention.upload(),
                 world.conflictsKept(),
                 TombstoneSweep.AGE);
         Listeners listeners = new Listeners(task -> {
             throw new IllegalStateException("simulated nodes have no event listeners");
         });
         NodeParts built = new NodeParts(
-                new NodeParts.Environment(
-                        loop,
-                        store,
+                new NodeParts.Environment(loop, storeWrapper.apply(store),
                         clock,
                         transport,
                         membership,
@@ -157,7 +162,7 @@ final class WholeNode {
                 new NodeParts.Policy(
                         new ViewPolicy(world.evictAfter(), true, OptionalInt.empty()),
                         1 << 20,
-                        WholeSimulation.AGES,
+                        retention,
                         0,
                         Duration.ofSeconds(30)));
         NodeAddress address = new NodeAddress("host" + number, 0, 1, 1);
