@@ -27,7 +27,7 @@ record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, S
                 .thenCompose(result -> {
                     if (result instanceof ReadResult.Value found
                             && found.value().absent()
-                            && node.views().isHandingOver()) {
+                            && node.views().former().isHandingOver()) {
                         return CompletableFuture.failedFuture(NodeContext.arriving());
                     } else if (result instanceof ReadResult.Value found) {
                         hintLagging(key, found.behind());

@@ -68,7 +68,8 @@ final class FormerClusterFiles {
      */
     static boolean mayNeed(NodeContext node, VersionId upload) {
         return node.views()
-                .mayNeedFormer(
+                .former()
+                .mayNeed(
                         UploadIdGenerator.beganMillis(upload, node.loop().time().millis()),
                         node.limits().conflictRetention());
     }
@@ -88,8 +89,8 @@ final class FormerClusterFiles {
     /** Completes with whether there may be more to do at once. */
     private CompletableFuture<Boolean> handOverSome() {
         long started = node.loop().nanoTime();
-        boolean isHandingOver =
-                node.views().isHandingOver() && node.views().ownership().isPresent();
+        boolean isHandingOver = node.views().former().isHandingOver()
+                && node.views().ownership().isPresent();
         if (!isHandingOver) {
             idleNanos = started;
         }
@@ -104,7 +105,7 @@ final class FormerClusterFiles {
                 .thenCompose(left -> {
                     long now = node.loop().nanoTime();
                     if (left.page().isEmpty() && (left.pending() == 0 || now - lastPageNanos > PATIENCE.toNanos())) {
-                        node.views().handedOver();
+                        node.views().former().handedOver();
                     } else if (left.page().isPresent() && left.pending() < MOST_PENDING) {
                         lastPageNanos = now;
                         return handOver(left.page().get()).thenApply(done -> true);

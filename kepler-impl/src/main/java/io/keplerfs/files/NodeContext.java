@@ -201,8 +201,8 @@ public record NodeContext(
 
     private CompletableFuture<ListResult.Page> page(Duration timeout, Supplier<CompletableFuture<ListResult>> listing) {
         return ownership(timeout)
-                .thenCompose(
-                        known -> views.isHandingOver() ? CompletableFuture.failedFuture(arriving()) : listing.get())
+                .thenCompose(known ->
+                        views.former().isHandingOver() ? CompletableFuture.failedFuture(arriving()) : listing.get())
                 .thenCompose(result -> result instanceof ListResult.Page page
                         ? CompletableFuture.completedFuture(page)
                         : CompletableFuture.failedFuture(

@@ -139,18 +139,10 @@ public final class ChunkExplainer {
                     reference.pin().upload(),
                     reference.pin().bucket(),
                     reference.pin().key(),
-                    state(reference.state()),
+                    Need.State.valueOf(reference.state().name()),
                     loop.dateOf(reference.sinceMillis())));
         }
         return new Copy(node, owner, held.state(), why(owner, held, ownership), needs);
-    }
-
-    private static Need.State state(Reference.State state) {
-        return switch (state) {
-            case INTENT -> Need.State.INTENT;
-            case REF -> Need.State.REF;
-            case DROPPED -> Need.State.DROPPED;
-        };
     }
 
     private String why(boolean owner, Holding held, Ownership ownership) {

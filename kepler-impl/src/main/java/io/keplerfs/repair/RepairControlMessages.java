@@ -9,7 +9,6 @@ import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.RepairJob;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Instant;
@@ -20,11 +19,11 @@ import java.util.Optional;
  * Encodes the messages between {@link RepairControlClient} and {@link RepairControlServer}.
  *
  * <pre>
- * request  u8 kind | u8 command: 0 status, 1 start, 2 pause, 3 resume, 4 throttle | text job | long bytes per second
+ * request  u8 kind | text command | text job | long bytes per second
  * answer   u8 0 | status  or  u8 1 | text why the command is refused
  * status   long under-replicated chunks | long bandwidth | long trash | long unreferenced | list of backlog | list of job
- * backlog  u8 priority | long tasks | long chunks | long bytes
- * job      text name | u8 state: 0 waiting, 1 running, 2 paused | long done | long total | long done bytes | long total bytes
+ * backlog  text priority | long tasks | long chunks | long bytes
+ * job      text name | text state | long done | long total | long done bytes | long total bytes
  *          | long bytes per second | long found | long last finished, milliseconds since 1970, -1 never
  * </pre>
  */
@@ -44,18 +43,6 @@ final class RepairControlMessages {
      */
     record Request(Command command, String job, long bytesPerSecond) {}
 
-    /** Index is the number on the wire. */
-    private static final List<Command> COMMANDS =
-            List.of(Command.STATUS, Command.START, Command.PAUSE, Command.RESUME, Command.THROTTLE);
-
-    /** Index is the number on the wire. */
-    private static final List<Priority> PRIORITIES =
-            List.of(Priority.SMALL, Priority.ONE_COPY_LEFT, Priority.UNDER_REPLICATED, Priority.MOVE, Priority.OTHER);
-
-    /** Index is the number on the wire. */
-    private static final List<JobProgress.State> STATES =
-            List.of(JobProgress.State.WAITING, JobProgress.State.RUNNING, JobProgress.State.PAUSED);
-
     private static final int DONE = 0;
     private static final int REFUSED = 1;
 
@@ -64,14 +51,14 @@ final class RepairControlMessages {
     static Message write(Request request) {
         return Message.of(new WireWriter()
                 .u8(MessageKind.REPAIR.code())
-                .u8(COMMANDS.indexOf(request.command()))
+                .text(request.command().name())
                 .text(request.job())
                 .int64(request.bytesPerSecond())
                 .toBuffer());
     }
 
     static Request readRequest(WireReader in) {
-        Request request = new Request(constant(COMMANDS, in.u8()), in.text(), in.int64());
+        Request request = in.value(() -> new Request(Command.valueOf(in.text()), in.text(), in.int64()));
         in.end();
         return request;
     }
@@ -89,7 +76,7 @@ final class RepairControlMessages {
                 .int64(status.unreferencedBytes());
         out.list(
                 status.backlog(),
-                (writer, backlog) -> writer.u8(PRIORITIES.indexOf(backlog.priority()))
+                (writer, backlog) -> writer.text(backlog.priority().name())
                         .int64(backlog.tasks())
                         .int64(backlog.chunks())
                         .int64(backlog.bytes()));
@@ -99,7 +86,7 @@ final class RepairControlMessages {
 
     private static void write(WireWriter out, JobProgress job) {
         out.text(job.job().word())
-                .u8(STATES.indexOf(job.state()))
+                .text(job.state().name())
                 .int64(job.done())
                 .int64(job.total())
                 .int64(job.doneBytes())
@@ -117,8 +104,8 @@ final class RepairControlMessages {
         long bandwidth = in.int64();
         long trash = in.int64();
         long unreferenced = in.int64();
-        List<Backlog> backlog = in.list(reader ->
-                new Backlog(constant(PRIORITIES, reader.u8()), reader.int64(), reader.int64(), reader.int64()));
+        List<Backlog> backlog = in.list(
+                reader -> new Backlog(Priority.valueOf(reader.text()), reader.int64(), reader.int64(), reader.int64()));
         List<JobProgress> jobs = in.list(RepairControlMessages::readJob);
         in.end();
         return new RepairStatus(node, "", jobs, backlog, underReplicated, bandwidth, trash, unreferenced);
@@ -127,7 +114,7 @@ final class RepairControlMessages {
     private static JobProgress readJob(WireReader in) {
         return new JobProgress(
                 RepairJob.parse(in.text()),
-                constant(STATES, in.u8()),
+                JobProgress.State.valueOf(in.text()),
                 in.int64(),
                 in.int64(),
                 in.int64(),
@@ -135,12 +122,5 @@ final class RepairControlMessages {
                 in.int64(),
                 in.int64(),
                 Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli));
-    }
-
-    private static <E> E constant(List<E> constants, int at) {
-        if (at >= constants.size()) {
-            throw new MalformedMessageException("no value has the number " + at + " in " + constants);
-        }
-        return constants.get(at);
     }
 }

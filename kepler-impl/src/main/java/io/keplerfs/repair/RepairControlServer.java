@@ -56,8 +56,6 @@ public final class RepairControlServer {
     private final Consumer<KeplerEvent> listeners;
     private final Map<RepairJob, Reported> reported = new HashMap<>();
 
-    private boolean readingSpace;
-    private long spaceReadNanos;
     private Store.Space space = new Store.Space(0, 0);
     private SharedPartitions sharedWith = new SharedPartitions(0, Set.of(), 0, 0);
     private volatile RepairStatus latest;
@@ -109,7 +107,7 @@ public final class RepairControlServer {
         this.bandwidth = bandwidth;
         this.jobs = jobs;
         this.listeners = listeners;
-        this.spaceReadNanos = loop.nanoTime() - SPACE_NANOS;
+
         this.latest = new RepairStatus(node.self(), "", List.of(), List.of(), 0, bandwidth.bytesPerSecond(), 0, 0);
         node.rpc().serve(MessageKind.REPAIR, (from, head, body, responder) -> {
             Request request = RepairControlMessages.readRequest(head);
@@ -120,9 +118,13 @@ public final class RepairControlServer {
     /** Starts to watch the jobs. Call once, on the loop. */
     public void start() {
         readSpace();
+        watch();
+    }
+
+    private void watch() {
         latest = status();
         latest.jobs().forEach(this::report);
-        loop.schedule(CHECK_EVERY, this::start);
+        loop.schedule(CHECK_EVERY, this::watch);
     }
 
     private RepairStatus status() {
@@ -159,18 +161,11 @@ public final class RepairControlServer {
     }
 
     private void readSpace() {
-        if (readingSpace || loop.nanoTime() - spaceReadNanos < SPACE_NANOS) {
-            return;
-        }
-        readingSpace = true;
         long began = loop.nanoTime();
         loop.when(store.read(Store.Snapshot::space), (read, failure) -> {
-            readingSpace = false;
-            // The sum reads an index of all garbage. However much that is, it gets a hundredth of the time.
-            spaceReadNanos = loop.nanoTime() + Math.max(0, 100 * (loop.nanoTime() - began) - SPACE_NANOS);
-            if (read != null) {
-                space = read;
-            }
+            space = read == null ? space : read;
+            // However much garbage there is, its sum gets a hundredth of the time.
+            loop.schedule(Duration.ofNanos(Math.max(SPACE_NANOS, 100 * (loop.nanoTime() - began))), this::readSpace);
         });
     }
 

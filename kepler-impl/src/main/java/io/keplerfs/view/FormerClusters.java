@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Moves this node out of a cluster that has joined another one, and remembers how each such cluster has ended, for members
  * that were away. Confined to the loop, except where a method says otherwise.
  */
-final class FormerClusters {
+public final class FormerClusters {
     private static final String SETTING = "former clusters";
     private static final Duration RETRY = Duration.ofSeconds(1);
     /** The nodes of a cluster agree on its time within seconds. */
@@ -64,12 +64,16 @@ final class FormerClusters {
         clusters = store.read(FormerClusters::read).join();
     }
 
-    /** Thread-safe. */
-    boolean isHandingOver() {
+    /**
+     * Whether this node may still have files of a former cluster that the present one lacks. Then a missing file proves
+     * nothing. Thread-safe.
+     */
+    public boolean isHandingOver() {
         return clusters.stream().anyMatch(cluster -> cluster.handedOverMillis() == 0);
     }
 
-    void handedOver() {
+    /** Is told that no file of a former cluster is left to hand over. */
+    public void handedOver() {
         long now = loop.time().millis();
         clusters = clusters.stream()
                 .map(cluster -> cluster.handedOverMillis() == 0
@@ -84,8 +88,12 @@ final class FormerClusters {
         });
     }
 
-    /** See {@link Views#mayNeedFormer}. Thread-safe. */
-    boolean mayNeed(long madeMillis, Duration kept) {
+    /**
+     * Whether a file of a former cluster may need what was made at this time, in milliseconds since 1970. Thread-safe.
+     *
+     * @param kept how long it is kept after this node has handed over its own files, because other nodes may not have
+     */
+    public boolean mayNeed(long madeMillis, Duration kept) {
         long now = loop.time().millis();
         return clusters.stream()
                 .anyMatch(cluster -> madeMillis <= cluster.leftMillis() + CLOCKS_AGREE.toMillis()

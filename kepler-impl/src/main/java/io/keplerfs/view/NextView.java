@@ -6,14 +6,17 @@ import io.keplerfs.ring.RingMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,16 +33,34 @@ final class NextView {
 
     private static final Logger log = LoggerFactory.getLogger(NextView.class);
 
-    private final DeathTimes deaths;
     private final ViewPolicy policy;
     private final PlantedViewBug plantedBug;
+    /** Since when each member has been dead without a break. A restart counts from zero, which only delays an eviction. */
+    private final Map<NodeId, Long> deadSinceNanos = new HashMap<>();
     /** New nodes that the log has named, because a live member has their label. */
     private final Set<NodeId> keptOut = new HashSet<>();
 
-    NextView(DeathTimes deaths, ViewPolicy policy, PlantedViewBug plantedBug) {
-        this.deaths = deaths;
+    NextView(ViewPolicy policy, PlantedViewBug plantedBug) {
+
         this.policy = policy;
         this.plantedBug = plantedBug;
+    }
+
+    /** @param members the members that the membership knows */
+    void noteDeaths(View view, Map<NodeId, MemberInfo> members, NodeId self, long nowNanos) {
+        Set<NodeId> dead = view.ids().stream()
+                .filter(id -> !id.equals(self) && isDead(members.get(id)))
+                .collect(Collectors.toSet());
+        deadSinceNanos.keySet().retainAll(dead);
+        dead.forEach(id -> deadSinceNanos.putIfAbsent(id, nowNanos));
+    }
+
+    /**
+     * A member that the membership does not know counts as dead, so every proposer evicts a lost member in the end. So does one
+     * that has left, because a planned stop without a drain is a restart.
+     */
+    static boolean isDead(@Nullable MemberInfo info) {
+        return info == null || info.state() == MemberState.DEAD || info.state() == MemberState.LEFT;
     }
 
     /** Returns the members of the next view by id, or those of the current view if nothing changes. */
@@ -68,7 +89,7 @@ final class NextView {
                         .filter(member -> member.label().equals(joining.label()))
                         .toList()
                 : List.of();
-        if (sameLabel.stream().allMatch(member -> deaths.isDead(member.id()))) {
+        if (sameLabel.stream().allMatch(member -> deadSinceNanos.containsKey(member.id()))) {
             next.removeAll(sameLabel);
             next.add(joining);
         } else if (keptOut.add(joining.id())) {
@@ -100,7 +121,8 @@ final class NextView {
 
     /** What will happen to each dead member, in the order of the view. */
     Map<NodeId, Eviction> evictions(View current, long nowNanos) {
-        List<NodeId> dead = current.ids().stream().filter(deaths::isDead).toList();
+        List<NodeId> dead =
+                current.ids().stream().filter(deadSinceNanos::containsKey).toList();
         boolean careful = plantedBug != PlantedViewBug.EVICTS_BELOW_N;
         boolean wholeZone = wholeZoneIsDead(current, dead);
         return Maps.toMap(dead, id -> {
@@ -110,9 +132,8 @@ final class NextView {
                     && dead.size() * LARGEST_DEAD_FRACTION > current.members().size()) {
                 return Eviction.Blocked.TOO_MANY_DEAD;
             }
-            return wholeZone
-                    ? Eviction.Blocked.WHOLE_ZONE
-                    : new Eviction.Due(deaths.untilDeadFor(policy.evictAfter(), id, nowNanos));
+            Duration left = policy.evictAfter().minusNanos(nowNanos - deadSinceNanos.getOrDefault(id, nowNanos));
+            return wholeZone ? Eviction.Blocked.WHOLE_ZONE : new Eviction.Due(left.isNegative() ? Duration.ZERO : left);
         });
     }
 

@@ -1,7 +1,9 @@
 package io.keplerfs.view;
 
+import com.google.common.base.Suppliers;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Lists;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.ring.RingMember;
 import io.keplerfs.values.NodeId;
@@ -12,7 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
  * A numbered list of members that the cluster has agreed on. It decides which nodes own what. Every node that knows the
@@ -28,31 +30,34 @@ import org.jspecify.annotations.Nullable;
  * uuid cluster id | uint replication factor | long epoch | long lineage | bool bridge | list of members, by id
  *   | list of uuid departed
  * </pre>
+ *
+ * @param lineage the epoch of the last forced view, 0 if none was ever forced. It names the history of this view. A history
+ *     with a lower number has ended
+ * @param members sorted by id
+ * @param departed nodes that were drained and removed, the earliest first. They join again only on request
+ * @param lazyRing computes the ring on first use. Views with the same ring share this object, so equal views have the same one
  */
-public final class View {
+public record View(
+        UUID clusterId,
+        int replication,
+        long epoch,
+        long lineage,
+        boolean isBridge,
+        List<ViewMember> members,
+        List<NodeId> departed,
+        Supplier<Ring> lazyRing) {
     static final long FIRST_EPOCH = 1;
     /** Leaves room for views that the other cluster agrees on meanwhile. */
     private static final int RAISE = 10;
     /** How many drained nodes a view remembers. An older one that still runs would join again. */
     static final int MOST_DEPARTED = 256;
 
-    private final UUID clusterId;
-    private final int replication;
-    private final long epoch;
-    private final long lineage;
-    private final boolean bridge;
-    private final List<ViewMember> members;
-    private final List<NodeId> ids;
-    private final List<NodeId> departed;
     /**
      * The rings of known views. Most views that arrive in a message or are read from disk are known, and computing a
      * ring takes milliseconds. Thread-safe.
      */
-    private static final Cache<Shape, Ring> RINGS =
+    private static final Cache<Shape, Supplier<Ring>> RINGS =
             CacheBuilder.newBuilder().weakValues().build();
-
-    /** Computed on first use. Two threads may both compute it. */
-    private volatile @Nullable Ring ring;
 
     /** Everything that a ring depends on. */
     private record Shape(List<RingMember> points, int copies) {
@@ -74,59 +79,39 @@ public final class View {
             boolean bridge,
             List<ViewMember> members,
             List<NodeId> departed) {
+        this(
+                clusterId,
+                replication,
+                epoch,
+                lineage,
+                bridge,
+                members,
+                departed,
+                lazyRing(members, bridge ? members.size() : replication));
+    }
+
+    public View {
         long distinct = members.stream().map(ViewMember::id).distinct().count();
         boolean nobodyOwns = members.stream().allMatch(ViewMember::draining);
         if (nobodyOwns || distinct != members.size() || epoch < FIRST_EPOCH || replication < 1) {
             throw new IllegalArgumentException("view " + epoch + " of " + members.size() + " members, " + distinct
                     + " of them different, with " + replication + " copies" + (nobodyOwns ? ", and no owner" : ""));
         }
-        this.clusterId = clusterId;
-        this.replication = replication;
-        this.epoch = epoch;
-        this.lineage = lineage;
-        this.bridge = bridge;
-        this.members =
-                members.stream().sorted(Comparator.comparing(ViewMember::id)).toList();
-        this.ids = this.members.stream().map(ViewMember::id).toList();
-        this.departed = List.copyOf(departed);
+        members = members.stream().sorted(Comparator.comparing(ViewMember::id)).toList();
+        departed = List.copyOf(departed);
     }
 
-    public UUID clusterId() {
-        return clusterId;
-    }
-
-    public int replication() {
-        return replication;
-    }
-
-    public long epoch() {
-        return epoch;
-    }
-
-    /**
-     * The epoch of the last forced view, 0 if none was ever forced. It names the history of this view. A history with a
-     * lower number has ended.
-     */
-    public long lineage() {
-        return lineage;
-    }
-
-    boolean isBridge() {
-        return bridge;
-    }
-
-    /** Nodes that were drained and removed, the earliest first. They join again only on request. */
-    public List<NodeId> departed() {
-        return departed;
-    }
-
-    /** The members by id. */
-    public List<ViewMember> members() {
-        return members;
+    private static Supplier<Ring> lazyRing(List<ViewMember> members, int copies) {
+        List<RingMember> points = members.stream()
+                .filter(member -> !member.draining())
+                .map(member -> new RingMember(member.id(), member.zone(), member.weight()))
+                .sorted(Comparator.comparing(RingMember::id))
+                .toList();
+        return RINGS.asMap().computeIfAbsent(new Shape(points, copies), shape -> Suppliers.memoize(shape::ring));
     }
 
     public List<NodeId> ids() {
-        return ids;
+        return Lists.transform(members, ViewMember::id);
     }
 
     /** The members that own data: all that are not draining. */
@@ -138,23 +123,13 @@ public final class View {
     }
 
     public Ring ring() {
-        Ring computed = ring;
-        if (computed == null) {
-            List<RingMember> points = members.stream()
-                    .filter(member -> !member.draining())
-                    .map(member -> new RingMember(member.id(), member.zone(), member.weight()))
-                    .toList();
-            Shape shape = new Shape(points, bridge ? points.size() : replication);
-            computed = RINGS.asMap().computeIfAbsent(shape, Shape::ring);
-            ring = computed;
-        }
-        return computed;
+        return lazyRing.get();
     }
 
     /** The owner sets of a partition. A majority is needed in each. */
     List<List<NodeId>> ownerSets(int partition) {
         List<NodeId> owners = ring().owners(partition);
-        return bridge ? owners.stream().map(List::of).toList() : List.of(owners);
+        return isBridge ? owners.stream().map(List::of).toList() : List.of(owners);
     }
 
     public boolean has(NodeId node) {
@@ -162,7 +137,7 @@ public final class View {
     }
 
     public Optional<ViewMember> member(NodeId node) {
-        int at = Collections.binarySearch(ids, node);
+        int at = Collections.binarySearch(ids(), node);
         return at < 0 ? Optional.empty() : Optional.of(members.get(at));
     }
 
@@ -206,7 +181,7 @@ public final class View {
     }
 
     public void write(WireWriter out) {
-        out.uuid(clusterId).uint(replication).int64(epoch).int64(lineage).bool(bridge);
+        out.uuid(clusterId).uint(replication).int64(epoch).int64(lineage).bool(isBridge);
         out.list(members, (w, member) -> member.write(w)).list(departed, WireWriter::node);
     }
 
@@ -215,29 +190,14 @@ public final class View {
     }
 
     public static View read(WireReader in) {
-        UUID clusterId = in.uuid();
-        int replication = in.uint();
-        long epoch = in.int64();
-        long lineage = in.int64();
-        boolean bridge = in.bool();
-        List<ViewMember> members = in.list(ViewMember::read);
-        List<NodeId> departed = in.list(WireReader::node);
-        return in.value(() -> new View(clusterId, replication, epoch, lineage, bridge, members, departed));
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof View that
-                && epoch == that.epoch
-                && lineage == that.lineage
-                && bridge == that.bridge
-                && replication == that.replication
-                && sameAs(that);
-    }
-
-    @Override
-    public int hashCode() {
-        return Long.hashCode(epoch);
+        return in.value(() -> new View(
+                in.uuid(),
+                in.uint(),
+                in.int64(),
+                in.int64(),
+                in.bool(),
+                in.list(ViewMember::read),
+                in.list(WireReader::node)));
     }
 
     @Override

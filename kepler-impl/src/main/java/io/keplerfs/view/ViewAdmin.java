@@ -16,37 +16,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Changes the view on request of an operator: drains, evicts or forces. Thread-safe. */
-public final class ViewAdmin {
+public record ViewAdmin(
+        Loop loop,
+        Rpc rpc,
+        Views views,
+        ViewProposer proposer,
+        Supplier<List<MemberInfo>> membership,
+        ViewPolicy policy) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
     private static final Logger log = LoggerFactory.getLogger(ViewAdmin.class);
-
-    private final Loop loop;
-    private final Rpc rpc;
-    private final Views views;
-    private final ViewProposer proposer;
-    private final Supplier<List<MemberInfo>> membership;
-    private final ViewPolicy policy;
-
-    public ViewAdmin(
-            Loop loop,
-            Rpc rpc,
-            Views views,
-            ViewProposer proposer,
-            Supplier<List<MemberInfo>> membership,
-            ViewPolicy policy) {
-        this.loop = loop;
-        this.rpc = rpc;
-        this.views = views;
-        this.proposer = proposer;
-        this.membership = membership;
-        this.policy = policy;
-    }
 
     /**
      * Makes a member give up its ownership, so that it can be removed once the other owners have all its data.
@@ -63,7 +46,7 @@ public final class ViewAdmin {
         }
         ViewMember member = required(current, node);
         requireEnoughWithout(member, current, "drained");
-        return current.successor(replace(current, node, that -> that.withDraining(true)));
+        return current.successor(draining(current, node, true));
     }
 
     /**
@@ -92,7 +75,7 @@ public final class ViewAdmin {
                     List<NodeId> departed = current.departed().stream()
                             .filter(id -> !id.equals(node))
                             .toList();
-                    return current.successor(replace(current, node, that -> that.withDraining(false)), departed);
+                    return current.successor(draining(current, node, false), departed);
                 },
                 TIMEOUT);
     }
@@ -128,7 +111,7 @@ public final class ViewAdmin {
 
     private View evicted(View current, NodeId node) throws PreconditionFailedException {
         ViewMember member = required(current, node);
-        if (node.equals(rpc.self()) || !DeathTimes.isDeadOrLeft(memberInfo(node).orElse(null))) {
+        if (node.equals(rpc.self()) || !isDead(node)) {
             throw new PreconditionFailedException("node " + member.label() + " (" + node + ") is not dead"
                     + (hasReplaced(member, current)
                             ? ". It has taken the place of the dead node of that name, which needs no eviction"
@@ -140,9 +123,8 @@ public final class ViewAdmin {
 
     private boolean hasReplaced(ViewMember member, View current) {
         return membership.get().stream()
-                .anyMatch(other -> other.label().equals(member.label())
-                        && !current.has(other.id())
-                        && DeathTimes.isDeadOrLeft(other));
+                .anyMatch(other ->
+                        other.label().equals(member.label()) && !current.has(other.id()) && NextView.isDead(other));
     }
 
     private void requireEnoughWithout(ViewMember member, View current, String change)
@@ -233,7 +215,7 @@ public final class ViewAdmin {
             }
         }
         for (NodeId id : known.allMembers()) {
-            if (!named.contains(id) && !DeathTimes.isDeadOrLeft(memberInfo(id).orElse(null))) {
+            if (!named.contains(id) && !isDead(id)) {
                 throw new PreconditionFailedException(
                         "node " + id + " is not dead and not named. Name it, or stop it if its data may be lost");
             }
@@ -250,8 +232,8 @@ public final class ViewAdmin {
         return !Ownership.isMajority(voters, named::contains) || known.writableShare(named) < 1;
     }
 
-    private Optional<MemberInfo> memberInfo(NodeId node) {
-        return membership.get().stream().filter(info -> info.id().equals(node)).findFirst();
+    private boolean isDead(NodeId node) {
+        return membership.get().stream().filter(info -> info.id().equals(node)).allMatch(NextView::isDead);
     }
 
     private static ViewMember required(View view, NodeId node) throws PreconditionFailedException {
@@ -265,9 +247,9 @@ public final class ViewAdmin {
                 .toList();
     }
 
-    private static List<ViewMember> replace(View view, NodeId node, UnaryOperator<ViewMember> change) {
+    private static List<ViewMember> draining(View view, NodeId node, boolean drains) {
         return view.members().stream()
-                .map(member -> member.id().equals(node) ? change.apply(member) : member)
+                .map(member -> member.id().equals(node) ? member.withDraining(drains) : member)
                 .toList();
     }
 }

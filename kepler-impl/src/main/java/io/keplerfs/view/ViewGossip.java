@@ -45,7 +45,7 @@ final class ViewGossip {
     private final Loop loop;
     private final Rpc rpc;
     private final Views views;
-    private final FormerClusters formerClusters;
+
     private final Set<NodeId> exchanging = new HashSet<>();
     /** Peers with news that came while an exchange with them was under way. */
     private final Set<NodeId> exchangeAgain = new HashSet<>();
@@ -85,11 +85,11 @@ final class ViewGossip {
         }
     }
 
-    ViewGossip(Loop loop, Rpc rpc, Views views, FormerClusters formerClusters) {
+    ViewGossip(Loop loop, Rpc rpc, Views views) {
         this.loop = loop;
         this.rpc = rpc;
         this.views = views;
-        this.formerClusters = formerClusters;
+
         rpc.serve(MessageKind.VIEW_OFFER, (from, head, body, responder) -> {
             Offer offered = Offer.read(head);
             loop.execute(() -> responder.respond(answer(offered)));
@@ -198,7 +198,7 @@ final class ViewGossip {
         boolean lacksViews = isOfThisCluster(offered)
                 && views.newest().map(offered::leadOver).orElse(1) > 0;
         // A member that was away does not know the end of its cluster.
-        Optional<Ownership> told = formerClusters.endOf(offered.clusterId()).or(views::known);
+        Optional<Ownership> told = views.former().endOf(offered.clusterId()).or(views::known);
         boolean withViews = told.filter(known ->
                         !known.current().clusterId().equals(offered.clusterId()) || offered.leadOver(known) < 0)
                 .isPresent();

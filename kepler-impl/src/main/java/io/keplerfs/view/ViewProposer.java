@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
@@ -65,7 +64,7 @@ public final class ViewProposer {
     private final Views views;
     private final Registers registers;
     private final Supplier<List<MemberInfo>> membership;
-    private final DeathTimes deaths = new DeathTimes();
+
     private final NextView rules;
 
     private record PendingEdit(ViewEdit edit, CompletableFuture<View> done, long deadlineNanos) {}
@@ -91,7 +90,7 @@ public final class ViewProposer {
         this.views = views;
         this.registers = registers;
         this.membership = membership;
-        this.rules = new NextView(deaths, policy, views.plantedBug());
+        this.rules = new NextView(policy, views.plantedBug());
     }
 
     /** Starts to look at the membership. Call it on the loop, once. */
@@ -133,7 +132,7 @@ public final class ViewProposer {
         Ownership ownership = known.get();
         Map<NodeId, MemberInfo> members =
                 membership.get().stream().collect(Collectors.toMap(MemberInfo::id, info -> info));
-        deaths.note(ownership.newest(), members, self, loop.nanoTime());
+        rules.noteDeaths(ownership.newest(), members, self, loop.nanoTime());
         Optional<View> edited = nextEditedView(ownership.newest());
         if (ownership.next().isPresent() || deciding) {
             return;
@@ -191,16 +190,19 @@ public final class ViewProposer {
     }
 
     private void propose(View current, View proposal) {
-        deciding = true;
-        if (!Objects.equals(proposal, lastProposal)) {
+        if (!proposal.equals(lastProposal)) {
             log.info("proposing {}", proposal);
         }
         lastProposal = proposal;
         if (views.plantedBug() == PlantedViewBug.MINORITY_DECIDES) {
-            deciding = false;
             adopt(current, proposal);
-            return;
+        } else {
+            decide(current, proposal);
         }
+    }
+
+    private void decide(View current, View proposal) {
+        deciding = true;
         RegisterKey register = new RegisterKey(Views.VIEW_BUCKET, 0, Long.toString(current.epoch() + 1));
         VersionId id =
                 new VersionId(new UUID(loop.random().nextLong(), loop.random().nextLong()));
@@ -208,7 +210,14 @@ public final class ViewProposer {
                 registers.change(register, id, false, decideOnce(proposal), false, DECIDE_TIMEOUT),
                 (result, failure) -> {
                     deciding = false;
-                    decided(current, result);
+                    if (result instanceof ChangeResult.Done done) {
+                        adopt(current, View.fromBytes(done.value().payload()));
+                    } else if (result instanceof ChangeResult.Refused refused) {
+                        // The proposal of another node was decided, so that is the next view.
+                        adopt(current, View.fromBytes(refused.current().payload()));
+                    } else {
+                        log.debug("no decision yet: {}", result);
+                    }
                 });
     }
 
@@ -216,17 +225,6 @@ public final class ViewProposer {
         return current -> current.absent()
                 ? new Change.Write(proposal.toBytes(), false)
                 : new Change.Refuse("this epoch is decided already");
-    }
-
-    private void decided(View before, @Nullable ChangeResult result) {
-        if (result instanceof ChangeResult.Done done) {
-            adopt(before, View.fromBytes(done.value().payload()));
-        } else if (result instanceof ChangeResult.Refused refused) {
-            // The proposal of another node was decided, so that is the next view.
-            adopt(before, View.fromBytes(refused.current().payload()));
-        } else {
-            log.debug("no decision yet: {}", result);
-        }
     }
 
     private void adopt(View before, View decided) {

@@ -10,7 +10,6 @@ import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -67,7 +66,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         this.store = store;
         this.formerClusters = new FormerClusters(loop, store, rpc.self());
         this.stored = new StoredOwnership(self);
-        this.gossip = new ViewGossip(loop, rpc, this, formerClusters);
+        this.gossip = new ViewGossip(loop, rpc, this);
     }
 
     /** Reads what was known before the restart. Call it once, before any message arrives, and not on the loop. */
@@ -128,15 +127,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         return Optional.ofNullable(applied);
     }
 
-    /**
-     * Whether a file of a former cluster may need what was made at this time, in milliseconds since 1970. Thread-safe.
-     *
-     * @param kept how long it is kept after this node has handed over its own files, because other nodes may not have
-     */
-    public boolean mayNeedFormer(long madeMillis, Duration kept) {
-        return formerClusters.mayNeed(madeMillis, kept);
-    }
-
     /** Returns the newest knowledge, perhaps not yet durable. Call it on the loop. */
     Optional<Ownership> newest() {
         return Optional.ofNullable(newest);
@@ -152,17 +142,9 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         return Optional.ofNullable(clusterId);
     }
 
-    /**
-     * Whether this node may still have files of a former cluster that the present one lacks. Then a missing file proves
-     * nothing. Thread-safe.
-     */
-    public boolean isHandingOver() {
-        return formerClusters.isHandingOver();
-    }
-
-    /** Is told that no file of a former cluster is left to hand over. Call it on the loop. */
-    public void handedOver() {
-        formerClusters.handedOver();
+    /** The clusters that this node has left for the present one. Thread-safe. */
+    public FormerClusters former() {
+        return formerClusters;
     }
 
     @Override

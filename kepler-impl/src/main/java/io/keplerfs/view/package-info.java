@@ -3,13 +3,13 @@
  * view to the next.
  *
  * <pre>
- * the next view:        membership → ViewProposer (rules: NextView, DeathTimes) → register of the next epoch → Views
+ * the next view:        membership → ViewProposer (rules: NextView) → register of the next epoch → Views
  *                       operator → ViewAdmin → ViewProposer
- * a new view arrives:   Views (stores it) → FormerOwnershipRows (sets old registers aside)
+ * a new view arrives:   ViewGossip → Views → StoredOwnership (sets old registers aside, stores the stage)
  *                       Views → repair.OwnershipChange → RegisterTransfer, and then the chunks
  * before any view:      ClusterFounding (FoundingVote decides who founds) → Views
  * two clusters meet:    ClusterMerge → ViewProposer → Views → FormerClusters → FormerClusterRows, which files reads
- * values:               View (of ViewMember), Ownership (current and next view)
+ * values:               View (of ViewMember), Ownership (current and next view), ShardPage (registers that move)
  * </pre>
  *
  * <p>A <b>stage</b> numbers what an owner may take part in: {@code 2e} while view {@code e} is settled, {@code 2e + 1}

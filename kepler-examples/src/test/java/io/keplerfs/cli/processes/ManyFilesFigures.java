@@ -28,6 +28,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,11 +76,11 @@ class ManyFilesFigures {
         } finally {
             clients.shutdownNow();
         }
-        System.out.printf(Locale.ROOT, "%-26s %,12d %,12d  ratio%n", "medians; files:", FEW, MANY);
+        System.out.printf(Locale.ROOT, "%-28s %,12d %,12d  ratio%n", "medians; files:", FEW, MANY);
         figures.forEach((name, values) -> {
             double few = median(values.get(FEW));
             double many = median(values.get(MANY));
-            System.out.printf(Locale.ROOT, "%-26s %,12.0f %,12.0f  %.2f%n", name, few, many, many / few);
+            System.out.printf(Locale.ROOT, "%-28s %,12.0f %,12.0f  %.2f%n", name, few, many, many / few);
         });
     }
 
@@ -99,8 +100,14 @@ class ManyFilesFigures {
             log = own.resolve("log");
             long began = System.nanoTime();
             FilledDirectory.create(own.resolve("data"), files);
-            System.out.printf(
-                    "stored %d files in %d s%n", files, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began));
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began);
+            try (Stream<Path> all = Files.walk(own)) {
+                System.out.printf(
+                        "stored %d files in %d s and %d bytes%n",
+                        files,
+                        seconds,
+                        all.mapToLong(path -> path.toFile().length()).sum());
+            }
             settings.put("NODE_ID", FilledDirectory.LABEL);
             settings.put("DATA_DIR", own.resolve("data").toString());
             for (String port : List.of("HTTP_PORT", "GOSSIP_PORT", "TRANSFER_PORT")) {

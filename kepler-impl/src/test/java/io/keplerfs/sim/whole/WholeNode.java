@@ -1,7 +1,5 @@
 package io.keplerfs.sim.whole;
 
-import java.util.function.UnaryOperator;
-import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.files.ApplicationCalls;
@@ -11,6 +9,7 @@ import io.keplerfs.files.NodeContext;
 import io.keplerfs.listen.Listeners;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.register.HybridClock;
+import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the production parts of one node on a simulated disk and network, through crashes and restarts. */
@@ -59,11 +59,11 @@ final class WholeNode {
     final DiskContent diskContent = new DiskContent();
     final SimDisk.DiskFaults diskFaults = new SimDisk.DiskFaults();
     /** For the next start. */
-RetentionTimes retention = WholeSimulation.AGES;
-/** Wraps the store at the next start. */
-UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
+    RetentionTimes retention = WholeSimulation.AGES;
+    /** Wraps the store at the next start. */
+    UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
 
-private SimProcess life;
+    private SimProcess life;
     private @Nullable SimDisk disk;
     private @Nullable NodeParts parts;
     private Duration skew = Duration.ZERO;
@@ -149,7 +149,9 @@ private SimProcess life;
             throw new IllegalStateException("simulated nodes have no event listeners");
         });
         NodeParts built = new NodeParts(
-                new NodeParts.Environment(loop, storeWrapper.apply(store),
+                new NodeParts.Environment(
+                        loop,
+                        storeWrapper.apply(store),
                         clock,
                         transport,
                         membership,
@@ -234,7 +236,7 @@ private SimProcess life;
 
     /** Whether it still brings files of its former cluster. */
     boolean isHandingOver() {
-        return parts == null || parts.views().isHandingOver();
+        return parts == null || parts.views().former().isHandingOver();
     }
 
     <T> T onDisk(java.util.function.Function<Store.Snapshot, T> query) {

@@ -1,114 +1,126 @@
 package io.keplerfs.sim.whole;
 
-import org.junit.jupiter.api.Tag;
-import io.keplerfs.values.RepairJob;
-import io.keplerfs.admin.ClusterAdmin;
-import java.util.function.Consumer;
-import java.time.Duration;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.List;
-import java.util.function.Function;
-import io.keplerfs.Bucket;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.IntStream;
-import io.keplerfs.repair.RetentionTimes;
-import java.nio.ByteBuffer;
-import io.keplerfs.spi.Store;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.spi.Store;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the messages of all kinds, and the rows that nodes read, when a node starts or joins. Timers are those of real nodes. */
 @Tag("long")
 class WholeNodeCostTest {
-private static final Duration WATCHED = Duration.ofSeconds(90);
+    private static final Duration WATCHED = Duration.ofSeconds(90);
 
-/** @param rows rows that queries have returned in lists */
-private record Cost(long requests, long rows) {}
+    /** @param rows rows that queries have returned in lists */
+    private record Cost(long requests, long rows) {}
 
-private static final class Cluster {
-private final ClustersApart world = new ClustersApart(1, List.of());
-private long rows;
+    private static final class Cluster {
+        private final ClustersApart world = new ClustersApart(1, List.of());
+        private long rows;
 
-/** Each file has one chunk. */
-Cluster(int size, int files) {
-  IntStream.range(0, size).forEach(number -> add());
-  pass();
-  Bucket bucket = world.await(world.nodes.get(0).cluster().createBucketAsync(WholeSimulation.BUCKET));
-  for (int file = 0; file < files; file++) {
-    world.await(bucket.putAsync("file-" + file, ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array()));
-}
-  pass();
-}
+        /** Each file has one chunk. */
+        Cluster(int size, int files) {
+            IntStream.range(0, size).forEach(number -> add());
+            pass();
+            Bucket bucket = world.await(world.nodes.get(0).cluster().createBucketAsync(WholeSimulation.BUCKET));
+            for (int file = 0; file < files; file++) {
+                world.await(bucket.putAsync(
+                        "file-" + file,
+                        ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array()));
+            }
+            pass();
+        }
 
-void add() {
-  WholeNode node = world.newNode(world.nodes.isEmpty());
-  node.retention = RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1));
-  node.storeWrapper = this::counting;
-  node.start();
-}
+        void add() {
+            WholeNode node = world.newNode(world.nodes.isEmpty());
+            node.retention = RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1));
+            node.storeWrapper = this::counting;
+            node.start();
+        }
 
-void restart() { world.nodes.get(0).crash(); world.nodes.get(0).start(); }
+        void restart() {
+            world.nodes.get(0).crash();
+            world.nodes.get(0).start();
+        }
 
-private void pass() {
-  world.loop.runUntil(() -> false, WATCHED);
-  assertThat(world.nodes).allMatch(node -> node.ownership().current().ids().size() == world.nodes.size());
-}
+        private void pass() {
+            world.loop.runUntil(() -> false, WATCHED);
+            assertThat(world.nodes)
+                    .allMatch(node -> node.ownership().current().ids().size() == world.nodes.size());
+        }
 
-Cost of(Consumer<Cluster> event) {
-  long messages = world.world.network().messages;
-  rows = 0;
-  event.accept(this);
-  pass();
-  return new Cost((world.world.network().messages - messages) / 2, rows);
-}
+        Cost of(Consumer<Cluster> event) {
+            long messages = world.world.network().messages;
+            rows = 0;
+            event.accept(this);
+            pass();
+            return new Cost((world.world.network().messages - messages) / 2, rows);
+        }
 
-@SuppressWarnings("unchecked")
-private Store counting(Store store) {
-  return (Store) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
-    if (arguments != null && arguments[0] instanceof Function<?, ?> function) {
-      arguments[0] = ((Function<Object, ?>) function).compose(this::countingTables);
+        @SuppressWarnings("unchecked")
+        private Store counting(Store store) {
+            return (Store) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+                        if (arguments != null && arguments[0] instanceof Function<?, ?> function) {
+                            arguments[0] = ((Function<Object, ?>) function).compose(this::countingTables);
+                        }
+                        return method.invoke(store, arguments);
+                    });
+        }
+
+        private Object countingTables(Object tables) {
+            return Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {Store.Transaction.class},
+                    (proxy, method, arguments) -> {
+                        Object result = method.invoke(tables, arguments);
+                        if (result instanceof List<?> list && !method.getName().equals("digestCells")) {
+                            rows += list.size();
+                        }
+                        return result;
+                    });
+        }
     }
-    return method.invoke(store, arguments);
-  });
-}
 
-private Object countingTables(Object tables) {
-  return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Store.Transaction.class}, (proxy, method, arguments) -> {
-    Object result = method.invoke(tables, arguments);
-    if (result instanceof List<?> list && !method.getName().equals("digestCells")) { rows += list.size(); }
-    return result;
-  });
-}
-}
+    /** Each of the three nodes may read two pages of 100 rows, when its hourly sweep looks for uploads in parts. */
+    @Test
+    void aRestartWalksOverNoFiles() {
+        assertThat(new Cluster(3, 1000).of(Cluster::restart).rows()).isLessThanOrEqualTo(600);
+    }
 
-@Test
-void aRestartReadsNoMoreRowsWithManyFilesThanWithFew() {
-long few = new Cluster(3, 50).of(Cluster::restart).rows();
-long many = new Cluster(3, 1000).of(Cluster::restart).rows();
-System.out.println("rows read by a restart: " + few + " and " + many);
+    @Test
+    void aJoinReadsRowsInProportionToWhatMoves() {
+        Cluster cluster = new Cluster(20, 2000);
+        long rows = cluster.of(Cluster::add).rows();
+        long moved = cluster.world
+                .nodes
+                .get(20)
+                .onDisk(tables -> tables.registersAfter(null, 2000).size()
+                        + tables.chunksAfter(null, 2000).size());
+        System.out.println("rows read by a join: " + rows + ", moved: " + moved);
 
-assertThat(many).isLessThanOrEqualTo(few);
-}
+        assertThat(rows).isBetween(moved, 8 * moved);
+    }
 
-@Test
-void aJoinReadsRowsInProportionToWhatMoves() {
-Cluster cluster = new Cluster(20, 2000);
-long rows = cluster.of(Cluster::add).rows();
-long moved = cluster.world.nodes.get(20).onDisk(tables -> tables.registersAfter(null, 2000).size() + tables.chunksAfter(null, 2000).size());
-System.out.println("rows read by a join: " + rows + ", moved: " + moved);
+    @ParameterizedTest
+    @ValueSource(ints = {4, 12, 36})
+    void aJoinCostsAFewRequestsPerNode(int size) {
+        Cluster cluster = new Cluster(size, 0);
+        long idle = cluster.of(nothing -> {}).requests();
+        long join = cluster.of(Cluster::add).requests() - idle * (size + 1) / size;
+        System.out.println(size + " nodes: " + idle + " requests while idle, and " + join + " more for a join");
 
-assertThat(rows).isBetween(moved, 8 * moved);
-}
-
-@ParameterizedTest
-@ValueSource(ints = {4, 12, 36})
-void aJoinCostsAFewRequestsPerNode(int size) {
-Cluster cluster = new Cluster(size, 0);
-long idle = cluster.of(nothing -> {}).requests();
-long join = cluster.of(Cluster::add).requests() - idle * (size + 1) / size;
-System.out.println(size + " nodes: " + idle + " requests while idle, and " + join + " more for a join");
-
-assertThat(join).isLessThan(20L * size);
-}
+        assertThat(join).isLessThan(20L * size);
+    }
 }
