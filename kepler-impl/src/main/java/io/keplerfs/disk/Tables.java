@@ -44,8 +44,8 @@ record Tables(
         } catch (MetadataException failed) {
             throw failed.sqlCause();
         }
-        registers.recent().clear();
         disk.commit(sql);
+        registers.recent().clear();
     }
 
     /** Discards the open transaction, if there is one. */

@@ -30,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -426,6 +427,8 @@ class CommitLogTest {
         try (DiskStore store = open()) {
             RegisterRow row = row(1, 5, "one");
             put(store, row);
+            // A commit would also make the writer forget the row.
+            disk.failCommit(new SQLException("injected"));
             failure(store.write(tables -> {
                 tables.putRegister(
                         new RegisterRow(key(1), new Ballot(9, NODE), row.accepted(), row.value(), row.memory()));
