@@ -4,7 +4,11 @@ import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Runs a workload on all targets in alternation, so that a change in the speed of the machine hits them alike. */
 final class Bench {
@@ -20,16 +24,13 @@ final class Bench {
     private static final int WARM_UP = 0;
 
     private final List<Target> targets;
-    private final List<Meter> meters;
+    private final Map<Processes, Meter> meters = new HashMap<>();
     private final Settings settings;
     private final StopSignal stop;
     private final Output output;
 
     Bench(List<Target> targets, Settings settings, StopSignal stop, Output output) {
         this.targets = targets;
-        this.meters = targets.stream()
-                .map(target -> new Meter(target, settings, stop))
-                .toList();
         this.settings = settings;
         this.stop = stop;
         this.output = output;
@@ -37,48 +38,64 @@ final class Bench {
 
     List<Comparison> run(Workload workload) throws IOException, InterruptedException {
         List<Comparison> comparisons = workload.operations().stream()
-                .map(operation -> new Comparison(
-                        workload,
-                        operation,
-                        targets.stream()
-                                .map(target -> new Series(target.name()))
-                                .toList()))
+                .map(operation -> Comparison.empty(workload, operation, targets))
                 .toList();
-        int firstRun = workload.warmUp().isZero() ? 1 : WARM_UP;
-        for (int run = firstRun; run <= settings.runs(); run++) {
-            if (run == firstRun || workload.operations().stream().anyMatch(Operation::writes)) {
-                prepareFiles(workload);
-            }
-            for (Comparison comparison : comparisons) {
-                for (int turn = 0; turn < targets.size(); turn++) {
-                    step(comparison, run, (run + turn) % targets.size());
-                }
+        if (!workload.writes()) {
+            for (Target target : targets) {
+                prepareFiles(workload, target);
             }
         }
-        meters.forEach(Meter::endWriteCount);
+        for (Target target : targets) {
+            for (int i = 0; i < target.warmUps() && !workload.warmUp().isZero(); i++) {
+                runOnce(workload, comparisons, WARM_UP, List.of(target));
+            }
+        }
+        List<Target> order = new ArrayList<>(targets);
+        for (int run = 1; run <= settings.runs(); run++) {
+            runOnce(workload, comparisons, run, order);
+            Collections.rotate(order, -1);
+        }
+        meters.values().forEach(Meter::endWriteCount);
         return comparisons;
     }
 
-    private void prepareFiles(Workload workload) throws IOException, InterruptedException {
-        for (int i = 0; i < targets.size(); i++) {
-            Target target = targets.get(i);
-            target.beginFileSet(workload.sizeBytes());
-            if (!workload.operations().contains(Operation.PUT)) {
-                output.note(target.name() + ": writing " + Amounts.of(workload.files(), "file", "files"));
-                meters.get(i).endWriteCount();
-                target.fill(workload.files(), workload.clients(), stop);
-                meters.get(i).settle(Operation.PUT);
+    private void runOnce(Workload workload, List<Comparison> comparisons, int run, List<Target> order)
+            throws IOException, InterruptedException {
+        if (workload.writes()) {
+            for (Target target : order) {
+                prepareFiles(workload, target);
+            }
+        }
+        for (Comparison comparison : comparisons) {
+            for (Target target : order) {
+                step(comparison, run, target);
             }
         }
     }
 
-    private void step(Comparison comparison, int run, int target) throws IOException, InterruptedException {
+    private void prepareFiles(Workload workload, Target target) throws IOException, InterruptedException {
+        target.beginFileSet(workload.sizeBytes());
+        if (!workload.operations().contains(Operation.PUT)) {
+            output.note(target.name() + ": writing " + Amounts.of(workload.files(), "file", "files"));
+            meter(target).endWriteCount();
+            target.fill(workload.files(), workload.clients(), stop);
+            meter(target).settle(Operation.PUT);
+        }
+    }
+
+    /** Two APIs of the same servers share a meter. Otherwise each would count the writes of the other. */
+    private Meter meter(Target target) {
+        return meters.computeIfAbsent(target.processes(), servers -> new Meter(servers, settings, stop));
+    }
+
+    private void step(Comparison comparison, int run, Target target) throws IOException, InterruptedException {
         Workload workload = comparison.workload();
-        Series series = comparison.series().get(target);
-        Sample sample = meters.get(target)
-                .measure(workload, comparison.operation(), run == WARM_UP ? workload.warmUp() : workload.time());
+        Series series = comparison.series().get(targets.indexOf(target));
+        Sample sample = meter(target)
+                .measure(
+                        target, workload, comparison.operation(), run == WARM_UP ? workload.warmUp() : workload.time());
         if (run == WARM_UP) {
-            series.setWarmUp(sample.timings());
+            series.addWarmUp(sample.timings());
         } else {
             series.add(sample);
         }

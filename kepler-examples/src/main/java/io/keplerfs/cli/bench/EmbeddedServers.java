@@ -18,7 +18,7 @@ final class EmbeddedServers implements Servers {
     private final List<KeplerNode> nodes = new ArrayList<>();
 
     EmbeddedServers(Description line, CommandEnvironment.Starter starter) {
-        line.allowOnly("name", "nodes", "preload");
+        line.allowOnly("name", "nodes", "preload", "warmups");
         this.count = line.number("nodes", 3, MAX_NODES);
         this.starter = starter;
     }

@@ -28,7 +28,7 @@ final class LocalServers implements Servers {
     private record Node(NodeProcess process, Endpoint endpoint, Path log) {}
 
     LocalServers(Description line) {
-        line.allowOnly("name", "nodes", "jar", "jvm", "set", "preload");
+        line.allowOnly("name", "nodes", "jar", "jvm", "set", "preload", "warmups");
         count = line.number("nodes", 3, MAX_NODES);
         jar = line.text("jar").map(Path::of);
         if (jar.isPresent() && !Files.isRegularFile(jar.get())) {

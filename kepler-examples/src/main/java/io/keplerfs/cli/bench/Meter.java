@@ -3,7 +3,7 @@ package io.keplerfs.cli.bench;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Runs the steps of one target, and measures what they cost its servers. */
+/** Runs steps, and measures what they cost one group of servers. */
 final class Meter {
     private static final long QUIET_MILLIS = 250;
 
@@ -15,21 +15,20 @@ final class Meter {
     /** Servers that have other clients never become quiet. */
     private static final long MAX_WAIT_MILLIS = 10_000;
 
-    private final Target target;
     private final Processes servers;
     private final Bench.Settings settings;
     private final StopSignal stop;
     private WrittenBytes written;
 
-    Meter(Target target, Bench.Settings settings, StopSignal stop) {
-        this.target = target;
-        this.servers = target.processes();
+    Meter(Processes servers, Bench.Settings settings, StopSignal stop) {
+        this.servers = servers;
         this.settings = settings;
         this.stop = stop;
         this.written = new WrittenBytes(servers);
     }
 
-    Sample measure(Workload workload, Operation operation, Duration time) throws IOException, InterruptedException {
+    Sample measure(Target target, Workload workload, Operation operation, Duration time)
+            throws IOException, InterruptedException {
         if (operation.writes()) {
             endWriteCount();
         }

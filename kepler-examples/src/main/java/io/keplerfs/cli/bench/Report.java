@@ -29,7 +29,7 @@ record Report(
         List<String> notes = new ArrayList<>();
         notes.add("Figures are medians of " + Amounts.of(runs, "run", "runs")
                 + ", and written bytes are means. A dash means not measured.");
-        notes.add("'All disks' counts every process of this machine.");
+        notes.add("'All disks' counts every process of this machine. Writes with O_DSYNC are flushes, but no fsyncs.");
         if (comparisons.stream().anyMatch(comparison -> comparison.workload().rate() == 0)) {
             notes.add(
                     "A closed loop sends nothing while a server stalls, so its percentiles are too low. Use rate=N to judge latency.");

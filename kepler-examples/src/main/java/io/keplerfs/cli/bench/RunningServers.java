@@ -15,7 +15,7 @@ final class RunningServers implements Servers {
     private final Processes processes;
 
     RunningServers(Description line, Map<String, String> environment) {
-        line.allowOnly("name", "url", "pids", "bucket", "env", "preload");
+        line.allowOnly("name", "url", "pids", "bucket", "env", "preload", "warmups");
         Map<String, String> variables = withoutPrefix(line.text("env").orElse(""), environment);
         Optional<Path> caFile;
         if (line.firstWord().equals("s3")) {

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 final class Series {
     private final String target;
     private final List<Sample> runs = new ArrayList<>();
-    private Optional<Timings> warmUp = Optional.empty();
+    private final List<Timings> warmUps = new ArrayList<>();
 
     Series(String target) {
         this.target = target;
@@ -26,8 +26,8 @@ final class Series {
         runs.add(run);
     }
 
-    void setWarmUp(Timings timings) {
-        warmUp = Optional.of(timings);
+    void addWarmUp(Timings timings) {
+        warmUps.add(timings);
     }
 
     double[] runs(Figure figure) {
@@ -55,12 +55,14 @@ final class Series {
 
     /** Returns the speed at the start of the warm-up as a share of the median speed. */
     double firstSpeedShare() {
-        return warmUp.map(Timings::itemsPerSecondAtFirst).orElse(Double.NaN) / value(Figure.OPERATIONS_PER_SECOND);
+        return warmUps.isEmpty()
+                ? Double.NaN
+                : warmUps.get(0).itemsPerSecondAtFirst() / value(Figure.OPERATIONS_PER_SECOND);
     }
 
     /** Returns the files or names in each whole second of the warm-up. */
     double[] warmUpBySecond() {
-        return warmUp.stream()
+        return warmUps.stream()
                 .flatMapToLong(timings -> LongStream.of(timings.itemsBySecond()).limit((long) timings.seconds()))
                 .asDoubleStream()
                 .toArray();
@@ -79,7 +81,7 @@ final class Series {
     }
 
     private Stream<Timings> allTimings() {
-        return Stream.concat(warmUp.stream(), runs.stream().map(Sample::timings));
+        return Stream.concat(warmUps.stream(), runs.stream().map(Sample::timings));
     }
 
     /** Returns NaN if a run lacks the figure. Leaving that run out would favour the fast runs. */

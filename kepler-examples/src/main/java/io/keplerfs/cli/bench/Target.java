@@ -15,12 +15,14 @@ final class Target {
     private static final int BULK_CLIENTS = 32;
 
     private static final int PRELOADED_FILE_BYTES = 100;
+    private static final int MAX_WARM_UPS = 1000;
 
     private final Description description;
     private final Servers servers;
     private final Duration timeout;
     private final String bucket;
     private final int preloadedFiles;
+    private final int warmUps;
     private final List<Client> clients = new ArrayList<>();
     private final List<FileSet> fileSets = new ArrayList<>();
     private boolean createdBucket;
@@ -32,6 +34,7 @@ final class Target {
         this.servers = servers;
         this.timeout = timeout;
         preloadedFiles = description.number("preload", 0, Pace.MAX_REQUESTS);
+        warmUps = description.number("warmups", 1, MAX_WARM_UPS);
         bucket = description
                 .text("bucket")
                 .orElse("kepler-bench-" + HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
@@ -42,6 +45,11 @@ final class Target {
 
     String name() {
         return description.text("name").orElse(description.firstWord());
+    }
+
+    /** How often this target runs the warm-up. A JVM needs longer than a server that was compiled ahead. */
+    int warmUps() {
+        return warmUps;
     }
 
     Processes processes() {

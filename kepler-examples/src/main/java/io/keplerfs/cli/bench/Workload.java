@@ -82,6 +82,11 @@ record Workload(
         return chosen;
     }
 
+    /** Whether each run needs files of its own. */
+    boolean writes() {
+        return operations.stream().anyMatch(Operation::writes);
+    }
+
     int clientsOf(Operation operation) {
         return operation == Operation.LIST ? listers : clients;
     }

@@ -55,7 +55,7 @@ class BenchTest {
                 "-w",
                 "1kB ops=put files=1",
                 "-t",
-                s3.target() + " name=a",
+                s3.target() + " name=a warmups=2",
                 "-t",
                 s3.target() + " name=b");
 
@@ -63,7 +63,8 @@ class BenchTest {
                         .lines()
                         .filter(line -> line.contains("put"))
                         .map(line -> line.replaceAll("  put.* (.):.*", " $1")))
-                .containsExactly("warm-up a", "warm-up b", "run 1/2 b", "run 1/2 a", "run 2/2 a", "run 2/2 b");
+                .containsExactly(
+                        "warm-up a", "warm-up a", "warm-up b", "run 1/2 a", "run 1/2 b", "run 2/2 b", "run 2/2 a");
         assertThat(result.out()).contains("a/b", "closed loop");
     }
 

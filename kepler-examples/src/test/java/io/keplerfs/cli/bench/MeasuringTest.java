@@ -81,12 +81,13 @@ class MeasuringTest {
     void onlyTheFirstTwentySecondsOfTheWarmUpAreComparedWithTheWarmSpeed() {
         Series series = series(200);
 
-        series.setWarmUp(timings(
+        series.addWarmUp(timings(
                 LongStream.range(0, 60).map(second -> second < 20 ? 50 : 200).toArray()));
         assertThat(series.firstSpeedShare()).isEqualTo(0.25);
 
-        series.setWarmUp(timings(50, 50));
-        assertThat(series.firstSpeedShare()).isNaN();
+        Series brief = series(200);
+        brief.addWarmUp(timings(50, 50));
+        assertThat(brief.firstSpeedShare()).isNaN();
     }
 
     /** Each run takes one second, two seconds of CPU and 1,800 kB on the disks. */
