@@ -52,15 +52,10 @@ final class Daemons implements AutoCloseable {
 
     private static Daemons start(Path home, int count, Map<String, String> settings, List<String> zones)
             throws IOException {
-        Daemons daemons = new Daemons(home, settings);
-        for (int i = 0; i < count; i++) {
-            daemons.all.add(daemons.make("node-" + (char) ('a' + i)));
-        }
+        Daemons daemons = prepare(home, count, settings);
         for (int i = 0; i < zones.size(); i++) {
             daemons.all.get(i).with("ZONE", zones.get(i));
         }
-        String seeds = daemons.seeds();
-        daemons.all.forEach(daemon -> daemon.with("SEEDS", seeds));
         try {
             daemons.startAll();
             return daemons;
@@ -68,6 +63,17 @@ final class Daemons implements AutoCloseable {
             daemons.close();
             throw failure;
         }
+    }
+
+    /** Creates nodes with the same seeds, and does not start them. */
+    static Daemons prepare(Path home, int count, Map<String, String> settings) throws IOException {
+        Daemons daemons = new Daemons(home, settings);
+        for (int i = 0; i < count; i++) {
+            daemons.all.add(daemons.make("node-" + (char) ('a' + i)));
+        }
+        String seeds = daemons.seeds();
+        daemons.all.forEach(daemon -> daemon.with("SEEDS", seeds));
+        return daemons;
     }
 
     private Daemon make(String label) throws IOException {

@@ -71,6 +71,15 @@ final class Http {
         return client.send(request.build(), BodyHandlers.ofByteArray());
     }
 
+    HttpResponse<String> delete(Daemon daemon, String bucket, String keyAndQuery)
+            throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(daemon.uri(file(bucket, keyAndQuery)))
+                .timeout(PATIENT)
+                .DELETE()
+                .build();
+        return client.send(request, BodyHandlers.ofString());
+    }
+
     /** The body of any other path, with any status. */
     String text(Daemon daemon, String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(daemon.uri(path))
