@@ -240,6 +240,7 @@ class PowerCutIT {
                 "acknowledged writes",
                 () -> writers.stream().allMatch(writer -> writer.acknowledged() >= before.get(writer) + 3));
         disk.cutBefore(1 + random.nextInt(moment.steps), moment.pattern);
+        writers.forEach(RecordingWriter::stopChunksSoon);
         waitFor("a step like " + moment.pattern, disk::isCut);
         daemons.close();
         for (Future<?> writer : running) {

@@ -26,6 +26,8 @@ final class RecordingWriter {
     /** Each tenth write makes a file that stays. The others share so many keys. */
     private static final int BUSY_KEYS = 8;
 
+    private static final int LAST_CHUNKED_WRITES = 15;
+
     private record Version(long seed, int sizeBytes) {
         static final Version ABSENT = new Version(0, -1);
 
@@ -49,6 +51,7 @@ final class RecordingWriter {
     private final Random random;
     private final String prefix;
     private final AtomicInteger acknowledged = new AtomicInteger();
+    private volatile int limit;
 
     /** By key: the last acknowledged version, then the later attempts whose outcome is unknown. */
     private final Map<String, List<Version>> allowed = new TreeMap<>();
@@ -66,10 +69,18 @@ final class RecordingWriter {
         return acknowledged.get();
     }
 
+    /** Chunks would fill the memory while the test waits for a rare step. Inline files go on. */
+    void stopChunksSoon() {
+        if (chunked) {
+            limit = acknowledged() + LAST_CHUNKED_WRITES;
+        }
+    }
+
     /** Ends with the first failure after the cut. Each further attempt would excuse one more outcome. */
     void writeUntil(Callable<Boolean> isCut) throws Exception {
+        limit = Integer.MAX_VALUE;
         boolean succeeded = true;
-        for (int attempt = 0; succeeded || !isCut.call(); attempt++) {
+        for (int attempt = 0; acknowledged() < limit && (succeeded || !isCut.call()); attempt++) {
             boolean stays = attempt % 10 == 0;
             String key = prefix + (stays ? "stays-" + allowed.size() : "busy-" + random.nextInt(BUSY_KEYS));
             Version version =
