@@ -86,9 +86,8 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--settle",
             paramLabel = "TIME",
             converter = Conversions.TimeConverter.class,
-            description =
-                    "Least pause after puts and deletes, for servers that defer work. Default: until they are quiet.")
-    private Duration settle = Duration.ZERO;
+            description = "Least pause after puts and deletes, for servers that defer work. Default: 2s.")
+    private Duration settle = Duration.ofSeconds(2);
 
     @Option(
             names = "--timeout",

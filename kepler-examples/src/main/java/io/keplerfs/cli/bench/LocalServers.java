@@ -40,6 +40,10 @@ final class LocalServers implements Servers {
             if (pair.length < 2) {
                 throw line.invalid("set takes settings of 'kepler node', as in set=CHUNK_SIZE_MB=8");
             }
+            if (pair[0].startsWith("CLUSTER_SECRET") || pair[0].contains("_TLS_")) {
+                throw new IllegalArgumentException(
+                        "a local target has no secret and no TLS. Start such nodes yourself, and use an http target");
+            }
             sharedSettings.put(pair[0], pair[1]);
         }
     }

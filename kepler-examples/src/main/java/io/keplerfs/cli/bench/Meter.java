@@ -59,9 +59,9 @@ final class Meter {
         written = new WrittenBytes(servers);
     }
 
-    /** Waits for work that the servers do after their answers, such as the third copy. */
+    /** Waits for work that the servers do after their answers, such as the third copy or a checkpoint. */
     void settle(Operation after) throws InterruptedException {
-        stop.sleep(after.writes() ? settings.settle().toMillis() : 0);
+        stop.sleep(watchesDisks(after) ? settings.settle().toMillis() : 0);
         boolean busy = !servers.pids().isEmpty();
         for (long waited = 0; busy && waited < MAX_WAIT_MILLIS; waited += QUIET_MILLIS) {
             double cpuBefore = servers.cpuSeconds();

@@ -182,6 +182,7 @@ class BenchTest {
                 "-w=1B time=0s",
                 "-w=1B rate=1 rate=2",
                 "-t=ftp",
+                "-t=local set=CLUSTER_SECRET=x",
                 "-t=s3",
                 "-t=s3 url=http://a:b@c",
                 "-t=http url=http://a pids=x",

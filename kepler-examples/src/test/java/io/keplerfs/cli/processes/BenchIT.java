@@ -37,6 +37,7 @@ class BenchIT {
                 home.resolve("bench.log"),
                 "bench",
                 "--runs=1",
+                "--settle=0s",
                 "--dir=" + home.resolve("work"),
                 "--json-file=" + json,
                 "-w=5MB ops=put,get,delete files=2 time=1ms warmup=0s",

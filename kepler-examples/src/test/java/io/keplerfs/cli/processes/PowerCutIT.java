@@ -55,7 +55,10 @@ class PowerCutIT {
     private static final long SEED = Long.getLong("seed", System.currentTimeMillis());
 
     private static final int CUTS_OF_A_START = 3;
-    private static final String ANY_SYNC = "fsync*";
+
+    /** Leaves out most folders of chunks. They are all alike, and would get most of the cuts. */
+    private static final String SYNC_OF_A_START = "@(fsync *|fsyncdir !(*/chunks/[2-9a-f]?))";
+
     private static final Path OLD_CLUSTER =
             Path.of("../kepler-impl/src/test/resources/data-directories/cluster-5b92dcc.zip");
 
@@ -188,7 +191,7 @@ class PowerCutIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {ANY_SYNC, "fsync */tmp/*", "fsyncdir */chunks/*"})
+    @ValueSource(strings = {"fsync*", "fsync */tmp/*", "fsyncdir */chunks/*"})
     void theCheckFailsIfSyncsDoNothing(String pattern) throws Exception {
         startCluster(1);
         disk.ignoreSyncs(pattern);
@@ -269,7 +272,7 @@ class PowerCutIT {
     private void startUntilSync(int nth, Path image) throws IOException {
         daemons.close();
         disk.powerOn(image);
-        disk.cutBefore(nth, ANY_SYNC);
+        disk.cutBefore(nth, SYNC_OF_A_START);
         Daemon node = daemons.a();
         int starts = startsOf(node);
         node.start();
