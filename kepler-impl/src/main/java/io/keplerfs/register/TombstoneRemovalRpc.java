@@ -54,8 +54,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class TombstoneRemovalRpc {
-    /** Most tombstones in one request. It takes a transaction of some milliseconds. */
-    public static final int MAX_BATCH = 500;
+    /** Most tombstones in one request. Puts wait for its transaction, which takes a few milliseconds. */
+    public static final int MAX_BATCH = 128;
 
     private static final Logger log = LoggerFactory.getLogger(TombstoneRemovalRpc.class);
 

@@ -104,7 +104,7 @@ public final class TombstoneSweep {
                         // clients.
                         remove(ripe(rows), now)
                                 .thenRun(() -> loop.schedule(
-                                        Duration.ofNanos((loop.nanoTime() - began) / 2), () -> readAfter(last)));
+                                        Duration.ofNanos((loop.nanoTime() - began) / 4), () -> readAfter(last)));
                     });
         }
 
