@@ -8,6 +8,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -45,6 +46,7 @@ final class OldReferenceCheck {
     private final UploadNeedCheck needCheck;
     private final RetentionTimes retention;
     private final Map<VersionId, Long> postponedUntilNanos = new HashMap<>();
+    private List<Pin> lastBatch = List.of();
 
     OldReferenceCheck(RepairContext node, UploadNeedCheck needCheck, RetentionTimes retention) {
         this.node = node;
@@ -68,16 +70,24 @@ final class OldReferenceCheck {
         long now = loop.time().millis();
         postponedUntilNanos.values().removeIf(until -> until - loop.nanoTime() <= 0);
         Set<VersionId> postponed = new HashSet<>(postponedUntilNanos.keySet());
-        CompletableFuture<Boolean> anyDecided = store.read(tables -> due(tables, now, postponed))
-                .thenCompose(pins -> pins.stream()
-                        .map(this::check)
-                        .reduce(
-                                CompletableFuture.completedFuture(false),
-                                (one, other) -> one.thenCombine(other, Boolean::logicalOr)));
+        CompletableFuture<Boolean> progress =
+                store.read(tables -> due(tables, now, postponed)).thenComposeAsync(this::checkAll, loop::execute);
         loop.when(
-                anyDecided,
+                progress,
                 (goOn, failure) ->
                         loop.schedule(Boolean.TRUE.equals(goOn) ? PAUSE : retention.checkEvery(), this::pass));
+    }
+
+    /** Completes with whether the next batch should follow soon. The same uploads again mean that the last one changed nothing. */
+    private CompletableFuture<Boolean> checkAll(List<Pin> pins) {
+        boolean isNew = Collections.disjoint(pins, lastBatch);
+        lastBatch = pins;
+        return pins.stream()
+                .map(this::check)
+                .reduce(
+                        CompletableFuture.completedFuture(false),
+                        (one, other) -> one.thenCombine(other, Boolean::logicalOr))
+                .thenApply(anyDecided -> anyDecided && isNew);
     }
 
     /** Forgets references that were dropped so long ago that no late pin can come. Other writes get at least half of the time. */
