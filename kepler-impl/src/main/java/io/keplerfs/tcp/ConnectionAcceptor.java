@@ -24,8 +24,8 @@ final class ConnectionAcceptor implements Lobby.Protocol {
 
     /** Each caller behind the lobby costs one thread and 200 KiB until its greeting is over. */
     static final int MAX_UNPROVEN = 64;
-    /** Each connection costs two threads. This is enough for two lanes of 500 nodes. */
-    static final int MAX_CONNECTIONS = 1000;
+    /** Each connection costs two threads. This is enough for two lanes of 1,000 nodes, and some that have broken. */
+    static final int MAX_CONNECTIONS = 2500;
     /** A peer uses one connection per lane. Others are left over from broken connections. */
     static final int MAX_CONNECTIONS_PER_LANE = 4;
 
