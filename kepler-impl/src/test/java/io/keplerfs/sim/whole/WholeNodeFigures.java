@@ -25,7 +25,10 @@ class WholeNodeFigures {
         SeedRuns runs = new SeedRuns();
         SeedRuns.quietly(() -> {
             for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+                int before = runs.failures().size();
                 runs.run(seed, LENGTH, false);
+                System.out.println(
+                        runs.failures().size() > before ? runs.failures().get(before) : "seed " + seed + ": ok");
             }
         });
         runs.print();
