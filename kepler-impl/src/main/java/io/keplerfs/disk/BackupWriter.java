@@ -6,14 +6,15 @@ import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,8 +28,6 @@ final class BackupWriter {
     private static final Logger log = LoggerFactory.getLogger(BackupWriter.class);
     private static final int PAGE_ROWS = 1_000;
     private static final String UNFINISHED = ".unfinished";
-    /** SQLite loses an interrupt that comes between two statements, so {@link #close} repeats it. */
-    private static final Duration BETWEEN_INTERRUPTS = Duration.ofMillis(50);
 
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
@@ -38,11 +37,7 @@ final class BackupWriter {
     @GuardedBy("this")
     private @Nullable Thread running;
 
-    @GuardedBy("this")
-    private @Nullable SqlConnection connection;
-
-    @GuardedBy("this")
-    private boolean closed;
+    private volatile boolean closed;
 
     BackupWriter(DataDirectory directory, MetadataDatabase metadata, Disk disk, DiskOptions options) {
         this.metadata = metadata;
@@ -135,41 +130,30 @@ final class BackupWriter {
         }
     }
 
-    private static Path parent(Path file) throws IOException {
-        Path parent = file.getParent();
-        if (parent == null) {
-            throw new IOException(file + " is not the name of a file");
-        }
-        return parent;
+    /** Only the root has none, and that is refused because it exists. */
+    private static Path parent(Path file) {
+        return Objects.requireNonNull(file.getParent());
     }
 
     private MetadataBackup copyWithValues(Path unfinished, Path file) throws IOException {
         metadata.segmentsInUse().readLock().lock();
         try {
             metadata.checkpoint();
-            copyTo(unfinished);
+            try (SqlConnection sql = MetadataDatabase.connectToRead(directory.database())) {
+                refuseIfClosed();
+                sql.stopWhen(steps -> closed);
+                sql.update("VACUUM INTO ?", unfinished.toString());
+            }
             return complete(unfinished, file);
+        } catch (SQLException | MetadataException | UncheckedIOException failed) {
+            throw new IOException("no backup of meta.db in " + directory.root() + ": " + failed.getMessage(), failed);
         } finally {
             metadata.segmentsInUse().readLock().unlock();
         }
     }
 
-    /** One read transaction on a connection of its own. */
-    private void copyTo(Path unfinished) throws IOException {
-        try (SqlConnection sql = MetadataDatabase.connectToRead(directory.database())) {
-            allowInterrupts(sql);
-            try {
-                sql.update("VACUUM INTO ?", unfinished.toString());
-            } finally {
-                endInterrupts();
-            }
-        } catch (SQLException | MetadataException failed) {
-            throw new IOException("no backup of meta.db in " + directory.root() + ": " + failed.getMessage(), failed);
-        }
-    }
-
     /** Makes every node refuse to start with the copy, and gives its rows the values that only the log has. */
-    private MetadataBackup complete(Path unfinished, Path file) throws IOException {
+    private MetadataBackup complete(Path unfinished, Path file) throws IOException, SQLException {
         try (SqlConnection sql = MetadataDatabase.connectToChange(unfinished)) {
             sql.pragma("journal_mode = OFF");
             sql.run("BEGIN");
@@ -183,8 +167,6 @@ final class BackupWriter {
             long registers = sql.number("SELECT count(*) FROM files");
             return new MetadataBackup(
                     file, Files.size(unfinished), registers, sql.number("SELECT count(*) FROM chunks"));
-        } catch (SQLException | MetadataException failed) {
-            throw new IOException("the backup " + unfinished + " cannot be completed: " + failed.getMessage(), failed);
         }
     }
 
@@ -199,10 +181,8 @@ final class BackupWriter {
                 PAGE_ROWS);
         for (Map.Entry<Long, LogSpan> row : page) {
             try {
-                sql.update(
-                        "UPDATE files SET value = ? WHERE id = ?",
-                        values.read(row.getValue()).value(),
-                        row.getKey());
+                byte[] value = values.read(row.getValue()).value();
+                sql.update("UPDATE files SET value = ? WHERE id = ?", value, row.getKey());
             } catch (SQLException damaged) {
                 log.warn("a register is damaged here, and so in the backup: {}", damaged.getMessage());
                 metadata.noteDamagedRow();
@@ -211,36 +191,21 @@ final class BackupWriter {
         return page.isEmpty() ? 0 : page.get(page.size() - 1).getKey();
     }
 
-    /** Lets {@link #close} interrupt what runs on this connection. */
-    private synchronized void allowInterrupts(SqlConnection sql) throws IOException {
-        refuseIfClosed();
-        connection = sql;
-    }
-
-    private synchronized void refuseIfClosed() throws IOException {
+    private void refuseIfClosed() throws IOException {
         if (closed) {
             throw new IOException("the store of " + directory.root() + " is closing");
         }
     }
 
-    private synchronized void endInterrupts() {
-        connection = null;
-    }
-
     /** Cancels the running backup and returns when its thread has ended. */
     void close() {
-        Thread left = interrupt();
-        while (left != null) {
-            Uninterruptibles.joinUninterruptibly(left, BETWEEN_INTERRUPTS);
-            left = left.isAlive() ? interrupt() : null;
+        Thread left;
+        synchronized (this) {
+            closed = true;
+            left = running;
         }
-    }
-
-    private synchronized @Nullable Thread interrupt() {
-        closed = true;
-        if (connection != null) {
-            connection.interrupt();
+        if (left != null) {
+            Uninterruptibles.joinUninterruptibly(left);
         }
-        return running;
     }
 }

@@ -3,6 +3,7 @@ package io.keplerfs.disk;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,6 @@ final class Checkpointer {
     private long committedBefore;
     private int uncommittedRounds;
     private int roundsSinceCopy;
-    private boolean failureLogged;
 
     Checkpointer(SqlConnection sql, WriteConnection writing, CommitLog commitLog, long maxWalBytes) {
         this.sql = sql;
@@ -52,23 +52,25 @@ final class Checkpointer {
     }
 
     void start(DiskOptions options, LogCleaner cleaner) {
-        thread = options.thread("store-checkpoint", () -> {
-            while (!Uninterruptibles.awaitUninterruptibly(closing, ROUND)) {
-                try {
-                    round(cleaner);
-                    failureLogged = false;
-                } catch (IOException | RuntimeException failed) {
-                    if (!failureLogged) {
-                        log.warn(
-                                "no checkpoint in {}, so its commit log grows: {}",
-                                options.directory(),
-                                failed.toString());
-                    }
-                    failureLogged = true;
-                }
-            }
-        });
+        thread = options.thread("store-checkpoint", () -> runRounds(cleaner, options.directory()));
         thread.start();
+    }
+
+    private void runRounds(LogCleaner cleaner, Path root) {
+        boolean failureLogged = false;
+        while (!Uninterruptibles.awaitUninterruptibly(closing, ROUND)) {
+            // An interrupt would close every file that the cleaner reads from now on.
+            Thread.interrupted();
+            try {
+                round(cleaner);
+                failureLogged = false;
+            } catch (IOException | RuntimeException failed) {
+                if (!failureLogged) {
+                    log.warn("no checkpoint in {}, so its commit log grows: {}", root, failed.toString());
+                }
+                failureLogged = true;
+            }
+        }
     }
 
     private void round(LogCleaner cleaner) throws IOException {
@@ -120,7 +122,7 @@ final class Checkpointer {
                             row -> new Wal(row.int64(2), row.int32(1) == 0 && row.int64(2) == row.int64(3)))
                     .orElseThrow();
         } catch (MetadataException failed) {
-            sql.forgetFailure();
+
             throw writing.explain(failed.sqlCause());
         }
     }

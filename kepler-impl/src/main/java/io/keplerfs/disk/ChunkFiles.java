@@ -240,6 +240,11 @@ final class ChunkFiles {
         }
     }
 
+    /** A killed process may have left the file without syncing its folder. */
+    void forceName(ChunkId id) throws IOException {
+        disk.forceDirectory(folders.durableFolderOf(id));
+    }
+
     boolean isInPlace(ChunkId id) {
         return Files.exists(fileOf(id));
     }

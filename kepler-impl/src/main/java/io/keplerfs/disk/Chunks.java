@@ -14,14 +14,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,7 +79,7 @@ final class Chunks {
         this.failure = failure;
         this.wallMillis = wallMillis;
         countLiveChunks();
-        if (directory.openChunks(liveChunks.get(), disk)) {
+        if (directory.openChunks(liveChunks.get())) {
             recordLossOfAll(liveChunks.get());
             countLiveChunks();
         }
@@ -96,17 +93,11 @@ final class Chunks {
 
     /** The caller holds the lock, so no change of this state is on its way to the disk. */
     private Optional<ChunkRow> row(ChunkId id, State state) throws IOException {
-        return metadata.read(snapshot -> snapshot.tables(false).chunks().find(id))
-                .filter(row -> row.state() == state);
-    }
-
-    private void failStore(String why, @Nullable IOException cause) throws IOException {
-        failure.trip(why, new IOException(why, cause));
-        failure.check();
+        return metadata.read(snapshot -> snapshot.acceptUnsynced().chunk(id)).filter(row -> row.state() == state);
     }
 
     private void countLiveChunks() throws IOException {
-        Store.Usage found = metadata.read(snapshot -> snapshot.tables().chunks().usage(0));
+        Store.Usage found = metadata.read(ChunkTable::chunkTotals);
         liveChunks.set(found.chunks());
         liveBytes.set(found.chunkBytes());
     }
@@ -116,9 +107,9 @@ final class Chunks {
         metadata.writeNow(transaction -> {
             // The scrub begins at once instead of when it is due.
             transaction.putSetting("scrub", new byte[0]);
-            return transaction.writable().chunks().quarantineAll();
+            return transaction.quarantineAll();
         });
-        directory.removeLossFile(disk);
+        directory.removeLossFile();
         log.warn(
                 "{} chunks of {} count as lost, because the operator created chunks.lost",
                 expected,
@@ -136,21 +127,9 @@ final class Chunks {
         return new Store.Usage(liveChunks.get(), liveBytes.get(), disk.freeBytes(part), disk.totalBytes(part));
     }
 
-    /**
-     * Trips the latch if another file system is mounted at the directory than when it was opened. Missing files would then say
-     * nothing about the copies, and new files would land below the mount point.
-     */
-    void checkDirectory() throws IOException {
-        failure.check();
-        Optional<String> missing = directory.missing();
-        if (missing.isPresent()) {
-            failStore(missing.get(), null);
-        }
-    }
-
     /** Returns false if a good copy was here already. */
     boolean write(ChunkId id, ByteBuffer bytes, boolean verifyHash) throws IOException {
-        checkDirectory();
+        directory.checkMounted(failure);
         ChunkId actual = verifyHash ? ChunkId.of(bytes) : id;
         if (!actual.equals(id)) {
             throw new IllegalArgumentException("chunk " + id + ": the " + bytes.remaining() + " bytes given hash to "
@@ -189,10 +168,7 @@ final class Chunks {
 
     private void recordLive(ChunkId id, ByteBuffer bytes, boolean wasLive) throws IOException {
         PieceChecksums checksums = PieceChecksums.of(bytes);
-        metadata.writeNow(transaction -> {
-            transaction.writable().chunks().putLive(id, bytes.remaining(), checksums, wallMillis.getAsLong());
-            return true;
-        });
+        metadata.change(transaction -> transaction.putLive(id, bytes.remaining(), checksums, transaction.nowMillis()));
         count(wasLive ? 0 : 1, bytes.remaining());
     }
 
@@ -201,13 +177,12 @@ final class Chunks {
      * since the check. A disk without inodes or with an exhausted quota still shows free bytes, so the error text counts too.
      */
     private IOException explain(IOException failed, int size) throws IOException {
-        checkDirectory();
-        String why = String.valueOf(failed.getMessage());
-        boolean isFull = why.contains("No space left on device") || why.contains("Disk quota exceeded");
-        return failed instanceof DiskFullException || (!isFull && usage().hasRoomForCopy(size))
-                ? failed
-                : new DiskFullException(
-                        "disk full: " + directory.root() + " filled up while a chunk was written: " + why, failed);
+        directory.checkMounted(failure);
+        if (failed instanceof DiskFullException || (!SpareFile.saysFull(failed) && usage().hasRoomForCopy(size))) {
+            return failed;
+        }
+        String why = " filled up while a chunk was written: " + failed.getMessage();
+        return new DiskFullException("disk full: " + directory.root() + why, failed);
     }
 
     ByteBuffer read(ChunkId id, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
@@ -219,14 +194,9 @@ final class Chunks {
         }
         if (verifyHash) {
             // The caller does not wait, because an older time only causes another check. The writer logs a failure.
-            metadata.write(transaction -> setVerified(transaction, id, wallMillis.getAsLong()));
+            metadata.write(transaction -> transaction.setVerified(id, wallMillis.getAsLong()));
         }
         return into;
-    }
-
-    private static boolean setVerified(SqlTransaction transaction, ChunkId id, long millis) {
-        transaction.writable().chunks().setVerified(id, millis);
-        return true;
     }
 
     private long verifiedMillis(ChunkId id) throws IOException {
@@ -254,20 +224,19 @@ final class Chunks {
 
     /** Tries the first chunks. Ids are hashes, so these lie anywhere on the disk. */
     private void failIfDiskIsUnreadable(UnreadableChunkException error) throws IOException {
-        List<StoredChunk> samples =
-                metadata.read(snapshot -> snapshot.tables().chunks().liveAfter(new byte[0], MAX_SAMPLES));
+        List<StoredChunk> samples = metadata.read(snapshot -> snapshot.firstLiveChunks(MAX_SAMPLES));
         if (samples.size() >= MIN_SAMPLES && samples.stream().noneMatch(files::isReadable)) {
             // Throws if this process can open no file at all, which says nothing about the disk.
             NodeFile.read(directory.root());
-            failStore("the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
+            throw failure.trip(
+                    "the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
         }
     }
 
     private void readCopy(ChunkId id, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
         // The bytes are right whether their row is durable or not. Only a check of the copy must wait for that.
         boolean isCheck = verifyHash || !into.hasRemaining();
-        StoredChunk chunk = metadata.read(
-                        snapshot -> snapshot.tables(isCheck).chunks().findStored(id))
+        StoredChunk chunk = metadata.read(snapshot -> (isCheck ? snapshot : snapshot.acceptUnsynced()).storedChunk(id))
                 .orElseThrow(() -> new MissingChunkException(id, "not stored here"));
         if (chunk.row().state() != State.LIVE) {
             throw new MissingChunkException(
@@ -283,7 +252,7 @@ final class Chunks {
         } catch (UnreadableChunkException error) {
             if (verifiedMillis(id) != UNVERIFIED) {
                 log.warn("{}; check this node's disk", error.getMessage());
-                metadata.writeNow(transaction -> setVerified(transaction, id, UNVERIFIED));
+                metadata.writeNow(transaction -> transaction.setVerified(id, UNVERIFIED));
             }
             throw error;
         }
@@ -306,18 +275,18 @@ final class Chunks {
 
     /** Fails the store if no chunk file is left: then the disk is not mounted. A single missing file is a lost copy. */
     private void refuseIfEmptied() throws IOException {
-        checkDirectory();
+        directory.checkMounted(failure);
         if (directory.hasNoChunkFiles()) {
             String why = directory.chunks() + " is empty, but should hold " + liveChunks.get()
                     + " chunks: was it unmounted or deleted?";
-            failStore(why, null);
+            throw failure.trip(why, null);
         }
     }
 
     private void quarantine(ChunkId id, String reason) throws IOException {
         refuseIfEmptied();
         int size = row(id, State.LIVE).map(ChunkRow::sizeBytes).orElse(0);
-        if (metadata.writeNow(transaction -> transaction.writable().chunks().quarantine(id))) {
+        if (metadata.writeNow(transaction -> transaction.quarantine(id))) {
             count(-1, size);
         }
         try {
@@ -352,14 +321,13 @@ final class Chunks {
         if (row.isEmpty() || !files.untrash(id, row.get().sizeBytes())) {
             return false;
         }
-        boolean back =
-                metadata.writeNow(transaction -> transaction.writable().chunks().restore(id, wallMillis.getAsLong()));
+        boolean back = metadata.writeNow(transaction -> transaction.restore(id, wallMillis.getAsLong()));
         count(back ? 1 : 0, row.get().sizeBytes());
         return back;
     }
 
     int purge(long trashedUntilMillis) throws IOException {
-        checkDirectory();
+        directory.checkMounted(failure);
         purgeQuarantine();
         return trash.purge(trashedUntilMillis);
     }
@@ -376,29 +344,25 @@ final class Chunks {
     }
 
     int reconcile(int slice) throws IOException {
-        checkDirectory();
+        directory.checkMounted(failure);
         long damaged = metadata.damagedRows();
         boolean isNew = handledDamage.getAndSet(damaged) != damaged;
         return (isNew ? replaceDamagedRows() : 0) + compareWithFiles(slice);
     }
 
     private int replaceDamagedRows() throws IOException {
-        DamagedRows damaged = DamagedRows.remove(metadata);
+        DamagedRows damaged = new DamagedRows(metadata);
         int different = 0;
         for (int slice : damaged.slices()) {
             different += compareWithFiles(slice);
         }
-        damaged.recount(wallMillis.getAsLong());
-        metadata.writeNow(transaction -> transaction.writable().chunks().recount());
+        damaged.recount();
         countLiveChunks();
         return different;
     }
 
     private int compareWithFiles(int slice) throws IOException {
-        Set<ChunkId> live = metadata.read(snapshot -> snapshot.tables().chunks().slice(slice)).stream()
-                .filter(row -> row.state() == State.LIVE)
-                .map(ChunkRow::id)
-                .collect(Collectors.toSet());
+        Set<ChunkId> live = metadata.read(snapshot -> snapshot.liveChunksIn(slice));
         int different = 0;
         for (ChunkId id : Sets.symmetricDifference(live, files.slice(slice))) {
             different += locks.holding(id, () -> reconcileLocked(id)) ? 1 : 0;
@@ -423,6 +387,7 @@ final class Chunks {
         try {
             ByteBuffer bytes = files.readWhole(id);
             if (ChunkId.of(bytes).equals(id)) {
+                files.forceName(id);
                 recordLive(id, bytes, false);
                 log.info("adopted the file of chunk {}, which had no row", id);
             } else {
@@ -436,26 +401,17 @@ final class Chunks {
     }
 
     private int collectLocked(List<ChunkId> chunks) throws IOException {
-        Collected collected = metadata.writeNow(transaction -> {
-            ChunkTable table = transaction.writable().chunks();
-            List<ChunkRow> trashed = new ArrayList<>();
-            int forgotten = 0;
-            for (ChunkId id : chunks) {
-                Optional<ChunkRow> row = table.find(id);
-                if (table.trash(id, wallMillis.getAsLong())) {
-                    trashed.add(row.orElseThrow());
-                } else if (table.removeQuarantined(id)) {
-                    forgotten++;
-                }
+        List<ChunkRow> collected = metadata.writeNow(transaction -> chunks.stream()
+                .flatMap(id -> transaction.chunk(id).stream())
+                .filter(row ->
+                        transaction.trash(row.id(), transaction.nowMillis()) || transaction.removeQuarantined(row.id()))
+                .toList());
+        for (ChunkRow before : collected) {
+            if (before.state() == State.LIVE) {
+                count(-1, before.sizeBytes());
+                files.trash(before.id(), wallMillis.getAsLong());
             }
-            return new Collected(trashed, forgotten);
-        });
-        for (ChunkRow row : collected.trashed) {
-            count(-1, row.sizeBytes());
-            files.trash(row.id(), wallMillis.getAsLong());
         }
-        return collected.trashed.size() + collected.forgotten;
+        return collected.size();
     }
-
-    private record Collected(List<ChunkRow> trashed, int forgotten) {}
 }

@@ -5,11 +5,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Makes groups of transactions durable: one append and one fdatasync for each. The log is a row of segment files with
@@ -44,7 +44,7 @@ final class CommitLog implements Closeable {
     /** Where the last group began. */
     private long groupStart;
 
-    private long appendedBytes;
+    private final AtomicLong appendedBytes = new AtomicLong();
 
     /** Continues the log behind its last whole group, which ends at this position. */
     CommitLog(Path root, Disk disk, FailureLatch failure, long end) throws IOException {
@@ -99,10 +99,7 @@ final class CommitLog implements Closeable {
     long beginGroup() throws IOException {
         long open = sizes.lastKey();
         if (!Files.exists(file(open))) {
-            failure.trip(
-                    file(open) + " has vanished while in use",
-                    new NoSuchFileException(file(open).toString()));
-            failure.check();
+            throw failure.trip(file(open) + " has vanished while in use", null);
         }
         if (wantsNewSegment || sizes.lastEntry().getValue() >= segmentBytes) {
             disk.append(file(open + 1), 0).close();
@@ -126,7 +123,7 @@ final class CommitLog implements Closeable {
                 .end();
         write(batch.bytes());
         end = groupEnd;
-        appendedBytes += batch.size();
+        appendedBytes.addAndGet(batch.size());
         sizes.put(LogSpan.segment(groupEnd), LogSpan.offset(groupEnd));
     }
 
@@ -165,7 +162,7 @@ final class CommitLog implements Closeable {
     }
 
     long appendedBytes() {
-        return appendedBytes;
+        return appendedBytes.get();
     }
 
     long segmentBytes() {

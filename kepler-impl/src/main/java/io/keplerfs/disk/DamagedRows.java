@@ -28,38 +28,21 @@ final class DamagedRows {
     /** Ids of the removed rows. One of a wrong length has zeros at its end, or lacks its last bytes. */
     private final List<ChunkId> removed = new ArrayList<>();
 
-    private DamagedRows(MetadataDatabase metadata) {
-        this.metadata = metadata;
-    }
-
     /** Finds and removes them. The caller then compares {@link #slices} with their files, and calls {@link #recount}. */
-    static DamagedRows remove(MetadataDatabase metadata) throws IOException {
-        DamagedRows rows = new DamagedRows(metadata);
-        rows.remove("chunks", "id", "id", CHUNKS);
-        rows.remove("chunk_refs", "chunk_id", "upload_id", REFERENCES);
-        return rows;
+    DamagedRows(MetadataDatabase metadata) throws IOException {
+        this.metadata = metadata;
+        remove("chunks", "id, id", CHUNKS);
+        remove("chunk_refs", "chunk_id, upload_id", REFERENCES);
     }
 
     private record Key(byte[] chunk, byte[] second) {}
 
-    private void remove(String table, String chunk, String second, String condition) throws IOException {
-        List<Key> damaged = metadata.read(snapshot -> snapshot.tables()
-                .sql()
-                .list(
-                        "SELECT " + chunk + ", " + second + " FROM " + table + " WHERE " + condition,
-                        row -> new Key(row.bytes(1), row.bytes(2))));
-        for (Key key : damaged) {
+    private void remove(String table, String keyColumns, String condition) throws IOException {
+        String query = "SELECT " + keyColumns + " FROM " + table + " WHERE " + condition;
+        String delete = "DELETE FROM " + table + " WHERE (" + keyColumns + ") = (?, ?)";
+        for (Key key : metadata.read(tables -> tables.sql().list(query, row -> new Key(row.bytes(1), row.bytes(2))))) {
+            metadata.change(transaction -> transaction.sql().update(delete, key.chunk(), key.second()));
             ChunkId id = ChunkId.ofHash(Arrays.copyOf(key.chunk(), ChunkId.BYTES));
-            metadata.writeNow(transaction -> {
-                transaction
-                        .writable()
-                        .sql()
-                        .update(
-                                "DELETE FROM " + table + " WHERE " + chunk + " = ? AND " + second + " = ?",
-                                key.chunk(),
-                                key.second());
-                return true;
-            });
             removed.add(id);
             log.warn("removed a damaged row of chunk {} from the table {}; check the disk", id, table);
         }
@@ -70,12 +53,13 @@ final class DamagedRows {
         return removed.stream().map(id -> Byte.toUnsignedInt(id.bytes()[0])).collect(Collectors.toSet());
     }
 
-    void recount(long nowMillis) throws IOException {
+    void recount() throws IOException {
         for (ChunkId id : removed) {
             metadata.writeNow(transaction -> {
-                transaction.writable().chunks().updateUnreferencedSince(id, nowMillis);
+                transaction.updateUnreferencedSince(id, transaction.nowMillis());
                 return transaction.recountDigests(DigestCell.of(id));
             });
         }
+        metadata.change(ChunkTable::recountChunks);
     }
 }

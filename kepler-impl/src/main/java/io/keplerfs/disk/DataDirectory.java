@@ -1,21 +1,17 @@
 package io.keplerfs.disk;
 
+import com.google.common.io.MoreFiles;
 import io.keplerfs.values.NodeId;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>If {@code chunks/} is on a disk of its own, the {@code tmp/}, {@code trash/} and {@code quarantine/} of chunks are inside
  * it, because a file can be renamed only within its file system.
  */
-final class DataDirectory implements Closeable {
+final class DataDirectory {
     /** Files that a new file system or a failed start leaves in an empty directory. */
     private static final Set<String> ALLOWED_IN_EMPTY = Set.of("lost+found", DirectoryLock.FILE);
 
@@ -53,7 +49,7 @@ final class DataDirectory implements Closeable {
     private static final String CHUNKS_LOST = "chunks.lost";
 
     private final Path root;
-    private final DirectoryLock lock;
+    private final Disk disk;
     private final NodeFile identity;
     private final boolean isNew;
     /** Null until {@link #openChunks}. */
@@ -64,34 +60,28 @@ final class DataDirectory implements Closeable {
     /** Device numbers of the directory and of chunks/. Null where the system has no such numbers. */
     private record Devices(@Nullable Object root, @Nullable Object chunks) {}
 
-    private DataDirectory(Path root, DirectoryLock lock, NodeFile identity, boolean isNew) {
+    private DataDirectory(Path root, DiskOptions options, Disk disk) throws IOException {
         this.root = root;
         this.besideChunks = root;
-        this.lock = lock;
-        this.identity = identity;
-        this.isNew = isNew;
+        this.disk = disk;
+        this.isNew = !Files.exists(root.resolve(NodeFile.FILE));
+        this.identity = isNew ? newIdentity(options) : knownIdentity(options.label());
+        createParts();
+        ModeCorrection.run(root);
     }
 
-    /** @throws IOException if the directory cannot be used. The message says why and what to do */
-    static DataDirectory claim(DiskOptions options, Disk disk) throws IOException {
+    /**
+     * @param opened gets the lock, which the caller must close, also after a failure
+     * @throws IOException if the directory cannot be used. The message says why and what to do
+     */
+    static DataDirectory claim(DiskOptions options, Disk disk, Deque<AutoCloseable> opened) throws IOException {
         Path root = options.directory().toAbsolutePath().normalize();
         try {
-            create(root, disk);
+            create(root, root, disk);
             refuseForeign(root);
-            DirectoryLock lock = DirectoryLock.take(
-                    root, options.label(), options.wallMillis().getAsLong());
-            boolean claimed = false;
-            try {
-                DataDirectory directory = identify(root, lock, options, disk);
-                directory.createParts(disk);
-                ModeCorrection.run(root);
-                claimed = true;
-                return directory;
-            } finally {
-                if (!claimed) {
-                    lock.close();
-                }
-            }
+            opened.push(DirectoryLock.take(
+                    root, options.label(), options.wallMillis().getAsLong()));
+            return new DataDirectory(root, options, disk);
         } catch (FileSystemException denied) {
             throw new IOException(
                     "data directory " + root + " is not writable for user " + System.getProperty("user.name") + " ("
@@ -101,20 +91,15 @@ final class DataDirectory implements Closeable {
     }
 
     /** Creates the directory and its missing parents, and makes each name durable in its parent. */
-    private static void create(Path root, Disk disk) throws IOException {
-        Deque<Path> missing = new ArrayDeque<>();
-        for (Path at = root; at != null && !Files.isDirectory(at); at = at.getParent()) {
-            if (Files.exists(at)) {
-                throw new IOException("data directory " + root + " cannot be created: " + at + " is a file");
+    private static void create(Path root, Path directory, Disk disk) throws IOException {
+        Path parent = directory.getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            if (Files.exists(directory)) {
+                throw new IOException("data directory " + root + " cannot be created: " + directory + " is a file");
             }
-            missing.push(at);
-        }
-        for (Path directory : missing) {
+            create(root, parent, disk);
             disk.createDirectory(directory);
-            Path parent = directory.getParent();
-            if (parent != null) {
-                disk.forceDirectory(parent);
-            }
+            disk.forceDirectory(parent);
         }
     }
 
@@ -138,36 +123,33 @@ final class DataDirectory implements Closeable {
     }
 
     private static List<String> otherFilesIn(Path directory) throws IOException {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> !ALLOWED_IN_EMPTY.contains(name))
-                    .sorted()
-                    .toList();
-        }
+        return MoreFiles.listFiles(directory).stream()
+                .map(entry -> String.valueOf(entry.getFileName()))
+                .filter(name -> !ALLOWED_IN_EMPTY.contains(name))
+                .sorted()
+                .toList();
     }
 
-    private static DataDirectory identify(Path root, DirectoryLock lock, DiskOptions options, Disk disk)
-            throws IOException {
-        if (!Files.exists(root.resolve(NodeFile.FILE))) {
-            UUID id = options.newNodeId().get();
-            NodeFile unpublished = new NodeFile(
-                    new NodeId(id), options.label(), options.wallMillis().getAsLong());
-            unpublished.prepare(root, disk);
-            return new DataDirectory(root, lock, unpublished, true);
-        }
+    private NodeFile newIdentity(DiskOptions options) throws IOException {
+        NodeId id = new NodeId(options.newNodeId().get());
+        NodeFile unpublished =
+                new NodeFile(id, options.label(), options.wallMillis().getAsLong());
+        unpublished.prepare(root, disk);
+        return unpublished;
+    }
+
+    private NodeFile knownIdentity(String label) throws IOException {
         NodeFile known = NodeFile.read(root);
-        if (!known.label().equals(options.label())) {
+        if (!known.label().equals(label)) {
             throw new IOException("data directory " + root + " belongs to node '" + known.label() + "', this is node '"
-                    + options.label() + "': give each node its own directory, or start it under its old label");
+                    + label + "': give each node its own directory, or start it under its old label");
         }
-        DataDirectory directory = new DataDirectory(root, lock, known, false);
-        if (!Files.exists(directory.database())) {
+        if (!Files.exists(database())) {
             // Without meta.db the node does not know what it has promised to other nodes.
-            throw new IOException(
-                    directory.database() + " is missing. Restore this exact file, no older copy, or make the"
-                            + " directory a new member that keeps its chunks: kepler rebuild --from-peers " + root);
+            throw new IOException(database() + " is missing. Restore this exact file, no older copy, or make the"
+                    + " directory a new member that keeps its chunks: kepler rebuild --from-peers " + root);
         }
-        return directory;
+        return known;
     }
 
     /** The refusal of a directory that may have forgotten what its node has acknowledged. */
@@ -177,7 +159,7 @@ final class DataDirectory implements Closeable {
                         + " a new member that keeps its chunks: kepler rebuild --from-peers " + root);
     }
 
-    private void createParts(Disk disk) throws IOException {
+    private void createParts() throws IOException {
         for (Path part : List.of(chunks(), temporary(), trash(), quarantine())) {
             if (Files.exists(part) && !Files.isDirectory(part)) {
                 throw new IOException(part + " is a file where a directory is needed: move it away");
@@ -198,13 +180,13 @@ final class DataDirectory implements Closeable {
     }
 
     private static List<Path> filesIn(Path directory) throws IOException {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(Files::isRegularFile).toList();
-        }
+        return MoreFiles.listFiles(directory).stream()
+                .filter(Files::isRegularFile)
+                .toList();
     }
 
     /** Gives node.json of a new directory its final name. Everything else in the directory must be durable by then. */
-    void publish(Disk disk) throws IOException {
+    void publish() throws IOException {
         for (Path library : filesIn(temporary())) {
             PrivateFiles.restrict(library); // SQLite has unpacked it with the modes of the umask
         }
@@ -215,18 +197,18 @@ final class DataDirectory implements Closeable {
 
     /**
      * Opens chunks/. Refuses an empty one if it should hold chunks, because the disk may not be mounted, and every copy would
-     * then count as lost. From here on {@link #missing} checks the mount.
+     * then count as lost. From here on {@link #checkMounted} checks the mount.
      *
      * @param expected number of chunks according to the tables
      * @return whether the operator has given up all chunks. The caller then records it and calls {@link #removeLossFile}
      */
-    boolean openChunks(long expected, Disk disk) throws IOException {
+    boolean openChunks(long expected) throws IOException {
         boolean givenUp = Files.exists(root.resolve(CHUNKS_LOST));
         boolean empty = hasNoChunkFiles();
         if (givenUp && !empty) {
             // If it stayed, it would apply on a later day when the disk is not mounted.
             log.warn("{} contains chunks, so {} is ignored and removed", chunks(), CHUNKS_LOST);
-            removeLossFile(disk);
+            removeLossFile();
         }
         if (expected > 0 && empty && !givenUp) {
             throw new IOException("meta.db in " + root + " lists " + expected + " chunks, but " + chunks()
@@ -240,13 +222,13 @@ final class DataDirectory implements Closeable {
         }
         opened = devices();
         if (!Objects.equals(device(root), device(chunks())) || Files.isDirectory(chunks().resolve(TRASH))) {
-            moveInsideChunks(disk);
+            moveInsideChunks();
         }
         return givenUp && empty;
     }
 
     /** At the first start after an operator has moved chunks/ to another disk, there are files to move. */
-    private void moveInsideChunks(Disk disk) throws IOException {
+    private void moveInsideChunks() throws IOException {
         besideChunks = chunks();
         for (String part : List.of(TRASH, QUARANTINE)) {
             Path inside = besideChunks.resolve(part);
@@ -261,40 +243,30 @@ final class DataDirectory implements Closeable {
     }
 
     /** Removes the operator's file after the loss is recorded. */
-    void removeLossFile(Disk disk) throws IOException {
+    void removeLossFile() throws IOException {
         Files.deleteIfExists(root.resolve(CHUNKS_LOST));
         disk.forceDirectory(root);
     }
 
     /** Whether chunks/ is missing or has no chunks in it. */
     boolean hasNoChunkFiles() throws IOException {
-        if (!Files.isDirectory(chunks())) {
-            return true;
-        }
-        try (Stream<Path> entries = Files.list(chunks())) {
-            return entries.filter(entry -> isChunkPart(String.valueOf(entry.getFileName())))
-                    .findAny()
-                    .isEmpty();
-        }
-    }
-
-    private static boolean isChunkPart(String name) {
-        return name.matches("[0-9a-f]{2}");
+        return !Files.isDirectory(chunks())
+                || otherFilesIn(chunks()).stream().noneMatch(name -> name.matches("[0-9a-f]{2}"));
     }
 
     /**
-     * Says what is wrong if the file system was unmounted or wiped while the store was running. It is cheap enough for every
-     * write.
+     * Fails the store if the file system was unmounted or wiped while it was running. Missing files would then say nothing about
+     * the copies, new files would land below the mount point, and a commit would be lost. It is cheap enough for every write.
      */
-    Optional<String> missing() {
+    void checkMounted(FailureLatch failure) throws IOException {
+        failure.check();
         Devices before = opened;
-        if (before == null
-                || (Files.exists(root.resolve(NodeFile.FILE))
-                        && Files.isDirectory(chunks())
-                        && before.equals(devices()))) {
-            return Optional.empty();
+        if (before != null
+                && !(Files.exists(root.resolve(NodeFile.FILE))
+                        && before.equals(devices())
+                        && (before.chunks() != null || Files.isDirectory(chunks())))) {
+            throw failure.trip("data directory " + root + " has vanished while in use (unmounted or deleted?)", null);
         }
-        return Optional.of("data directory " + root + " has vanished while in use (unmounted or deleted?)");
     }
 
     private Devices devices() {
@@ -341,10 +313,5 @@ final class DataDirectory implements Closeable {
 
     Path quarantine() {
         return besideChunks.resolve(QUARANTINE);
-    }
-
-    @Override
-    public void close() throws IOException {
-        lock.close();
     }
 }

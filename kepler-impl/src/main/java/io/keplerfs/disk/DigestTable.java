@@ -11,8 +11,7 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -36,16 +35,12 @@ import org.slf4j.LoggerFactory;
  * each row once. Used by one thread at a time.
  */
 final class DigestTable {
-    private static final int FIRST_OF_KIND = DigestCell.PARTITIONS;
 
+    private static final int CELLS_BYTES = DigestCell.PER_PARTITION * Digest.BYTES;
     private static final String ACCEPTED = "SELECT bucket, shard, key, accepted_time, accepted_node FROM files ";
     private static final Logger log = LoggerFactory.getLogger(DigestTable.class);
     /** Higher than every chunk id. */
-    private static final byte[] ABOVE_ALL = new byte[ChunkId.BYTES + 1];
-
-    static {
-        Arrays.fill(ABOVE_ALL, (byte) 0xff);
-    }
+    private static final byte[] ABOVE_ALL = HexFormat.of().parseHex("ff".repeat(ChunkId.BYTES + 1));
 
     private final SqlConnection sql;
     /** Changes that the table lacks, by {@link #position}. */
@@ -56,7 +51,7 @@ final class DigestTable {
     }
 
     private static int row(DigestKind kind, int partition) {
-        return kind.code() * FIRST_OF_KIND + partition;
+        return kind.code() * DigestCell.PARTITIONS + partition;
     }
 
     private static int position(DigestCell cell) {
@@ -82,7 +77,6 @@ final class DigestTable {
     /** Counts a change of a register. A zero ballot stands for no row. */
     void registerChanged(DigestCell cell, RegisterKey key, Ballot before, Ballot after) {
         if (!before.equals(after)) {
-
             add(cell, item(key, after).minus(item(key, before)));
         }
     }
@@ -97,9 +91,12 @@ final class DigestTable {
         T result = change.get();
         if (isLive(chunk) != wasLive) {
             String uploads = "SELECT upload_id FROM " + ReferenceTable.LIVE + "chunk_id = ?";
+            Digest difference = Digest.ZERO;
             for (VersionId upload : sql.list(uploads, row -> row.version(1), chunk)) {
-                add(DigestCell.of(chunk), Digest.of(chunk, upload, !wasLive).minus(Digest.of(chunk, upload, wasLive)));
+                difference =
+                        difference.plus(Digest.of(chunk, upload, !wasLive)).minus(Digest.of(chunk, upload, wasLive));
             }
+            add(DigestCell.of(chunk), difference);
         }
         return result;
     }
@@ -118,13 +115,6 @@ final class DigestTable {
         return sql.number("SELECT EXISTS(SELECT 1 FROM chunks WHERE id = ? AND state = 'LIVE')", chunk) == 1;
     }
 
-    /** Makes all sums of one kind zero. */
-    void clear(DigestKind kind) {
-        sql.log(new LogEntry.DigestFlush());
-        flush();
-        sql.update("DELETE FROM digests WHERE id >= ? AND id < ?", row(kind, 0), row(kind, DigestCell.PARTITIONS));
-    }
-
     /** Forgets the collected changes, when SQLite rolls back. */
     void discard() {
         pending.clear();
@@ -141,46 +131,17 @@ final class DigestTable {
 
     private void write(int row) {
         List<Digest> cells = current(row);
-        Digest root = Digest.ZERO;
-        ByteBuffer bytes = ByteBuffer.allocate(DigestCell.PER_PARTITION * Digest.BYTES);
-        for (Digest cell : cells) {
-            root = root.plus(cell);
-            cell.write(bytes);
-        }
         if (cells.stream().allMatch(Digest::isZero)) {
             sql.updateUnlogged("DELETE FROM digests WHERE id = ?", List.of(row));
         } else {
             ByteBuffer sum = ByteBuffer.allocate(Digest.BYTES);
-            root.write(sum);
+            cells.stream().reduce(Digest.ZERO, Digest::plus).write(sum);
+            ByteBuffer bytes = ByteBuffer.allocate(CELLS_BYTES);
+            cells.forEach(cell -> cell.write(bytes));
             sql.updateUnlogged(
                     "INSERT OR REPLACE INTO digests(id, root, cells) VALUES (?, ?, ?)",
                     List.of(row, sum.array(), bytes.array()));
         }
-    }
-
-    private List<Digest> stored(int row) {
-        return sql.first("SELECT cells FROM digests WHERE id = ?", found -> found.bytes(1), row)
-                .filter(bytes -> isWhole(row, bytes))
-                .map(DigestTable::cells)
-                .orElseGet(() -> new ArrayList<>(Collections.nCopies(DigestCell.PER_PARTITION, Digest.ZERO)));
-    }
-
-    /** A damaged row counts as zero. The owners' sums then differ, and that starts a recount. */
-    private static boolean isWhole(int row, byte[] bytes) {
-        boolean whole = bytes.length == DigestCell.PER_PARTITION * Digest.BYTES;
-        if (!whole) {
-            log.warn("row {} of digests in meta.db has {} bytes of cells; recounting it", row, bytes.length);
-        }
-        return whole;
-    }
-
-    private static List<Digest> cells(byte[] bytes) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        List<Digest> cells = new ArrayList<>();
-        while (in.hasRemaining()) {
-            cells.add(Digest.read(in));
-        }
-        return cells;
     }
 
     SortedMap<Integer, Digest> roots(DigestKind kind, int from, int to) {
@@ -203,11 +164,22 @@ final class DigestTable {
     }
 
     private List<Digest> current(int row) {
-        List<Digest> cells = stored(row);
-        pending.subMap(row * DigestCell.PER_PARTITION, (row + 1) * DigestCell.PER_PARTITION)
-                .forEach((position, difference) -> cells.set(
-                        position % DigestCell.PER_PARTITION,
-                        cells.get(position % DigestCell.PER_PARTITION).plus(difference)));
+        ByteBuffer stored =
+                ByteBuffer.wrap(sql.first("SELECT cells FROM digests WHERE id = ?", found -> found.bytes(1), row)
+                        .orElseGet(() -> new byte[CELLS_BYTES]));
+        if (stored.limit() != CELLS_BYTES) {
+            // A damaged row counts as zero. The owners' sums then differ, and that starts a recount.
+            log.warn("row {} of digests in meta.db has {} bytes of cells; recounting it", row, stored.limit());
+            stored = ByteBuffer.allocate(CELLS_BYTES);
+        }
+        List<Digest> cells = new ArrayList<>();
+        while (stored.hasRemaining()) {
+            cells.add(Digest.read(stored));
+        }
+        int first = row * DigestCell.PER_PARTITION;
+        pending.subMap(first, first + DigestCell.PER_PARTITION)
+                .forEach((at, change) ->
+                        cells.set(at - first, cells.get(at - first).plus(change)));
         return cells;
     }
 
@@ -231,7 +203,7 @@ final class DigestTable {
     }
 
     /** The lowest chunk id of a cell. Ids of its chunks begin with the 20 bits of the cell's index. */
-    private static byte[] firstBytes(int index) {
+    static byte[] firstBytes(int index) {
         if (index == DigestCell.PARTITIONS * DigestCell.PER_PARTITION) {
             return ABOVE_ALL;
         }
@@ -266,37 +238,34 @@ final class DigestTable {
                 .reduce(Digest.ZERO, Digest::plus);
     }
 
-    /** Counts all rows for the first time, in the transaction of a schema step. */
-    void fill() {
+    /** Counts all registers for the first time, in the transaction of a schema step. */
+    void countRegisters() {
         // A scan may meet an updated row again, so it takes only those without a cell.
         sql.forEach(ACCEPTED + "WHERE cell < 0 ORDER BY bucket, shard, key", row -> {
             RegisterKey key = row.register(1);
             DigestCell cell = DigestCell.of(key);
             if (DigestCell.counts(key, row.ballot(4))) {
                 add(cell, Digest.of(key, row.ballot(4)));
-                sql.update(
-                        "UPDATE files SET cell = ?4" + RegisterTable.THIS_KEY,
-                        key.bucket(),
-                        key.shard(),
-                        key.key(),
-                        cell.index());
+                sql.update("UPDATE files SET cell = ?4" + RegisterTable.THIS_KEY, key, cell.index());
             }
         });
-        countReferences(true);
-        flush();
     }
 
-    /** Adds the references whose bytes are missing, in the transaction of a schema step. */
-    void fillMissingBytes() {
-        countReferences(false);
+    /** Replaces the sums of all references. The log gets one entry for each cell, because a group must fit into the heap. */
+    void recountAllReferences() {
+        sql.log(new LogEntry.DigestFlush());
         flush();
-    }
-
-    /** Adds all live references to LIVE chunks, or all others. */
-    void countReferences(boolean chunkIsLive) {
+        sql.update("DELETE FROM digests WHERE id >= ?", row(DigestKind.CHUNKS, 0));
         sql.forEach(
-                "SELECT chunk_id, upload_id FROM chunk_refs WHERE state <> 'DROPPED' AND" + (chunkIsLive ? "" : " NOT")
-                        + " EXISTS (SELECT 1 FROM chunks WHERE id = chunk_refs.chunk_id AND state = 'LIVE')",
-                row -> add(DigestCell.of(row.chunk(1)), Digest.of(row.chunk(1), row.version(2), chunkIsLive)));
+                "SELECT chunk_id, upload_id FROM chunk_refs WHERE +state <> 'DROPPED'"
+                        + " AND length(chunk_id) = 32 AND length(upload_id) = 16",
+                row -> {
+                    ChunkId chunk = row.chunk(1);
+                    pending.merge(
+                            position(DigestCell.of(chunk)),
+                            Digest.of(chunk, row.version(2), isLive(chunk)),
+                            Digest::plus);
+                });
+        pending.forEach((cell, sum) -> sql.log(new LogEntry.DigestChange(cell, sum)));
     }
 }

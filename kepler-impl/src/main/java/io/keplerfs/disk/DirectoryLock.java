@@ -42,15 +42,11 @@ final class DirectoryLock implements Closeable {
         if (other != null) {
             throw inUse(directory, other);
         }
-        boolean taken = false;
         try {
-            DirectoryLock lock = new DirectoryLock(real, lockFile(directory, holder));
-            taken = true;
-            return lock;
-        } finally {
-            if (!taken) {
-                HELD_IN_THIS_JVM.remove(real);
-            }
+            return new DirectoryLock(real, lockFile(directory, holder));
+        } catch (IOException | RuntimeException | Error failed) {
+            HELD_IN_THIS_JVM.remove(real);
+            throw failed;
         }
     }
 
@@ -71,12 +67,8 @@ final class DirectoryLock implements Closeable {
             throw failed;
         }
         channel.close();
-        throw inUse(directory, readHolder(file));
-    }
-
-    private static String readHolder(Path file) throws IOException {
-        String text = Files.readString(file).strip();
-        return text.isEmpty() ? "another process" : text;
+        String other = Files.readString(file).strip();
+        throw inUse(directory, other.isEmpty() ? "another process" : other);
     }
 
     private static IOException inUse(Path directory, String holder) {

@@ -55,8 +55,15 @@ public final class DirectoryReset {
         if (!Files.exists(root.resolve(NodeFile.FILE)) && Files.exists(root.resolve(NodeFile.UNPUBLISHED))) {
             throw new IOException(root + " already belongs to a new member: start the node, it adopts the chunks");
         }
-        Old old = moveAside(root);
-        DiskOptions options = new DiskOptions(root, old.file().label(), true, threads, 1, newNodeId, wallMillis);
+        NodeFile old;
+        Path aside;
+        DirectoryLock lock = DirectoryLock.take(root, "rebuild", wallMillis.getAsLong());
+        try (lock) {
+            old = NodeFile.read(root);
+            aside = moveAside(root, old);
+        }
+
+        DiskOptions options = new DiskOptions(root, old.label(), true, threads, 1, newNodeId, wallMillis);
         try (DiskStore store = DiskStore.open(options, disk)) {
             for (int slice = 0; slice < Store.SLICES; slice++) {
                 store.reconcileNow(slice);
@@ -64,12 +71,7 @@ public final class DirectoryReset {
             }
             Store.Usage kept = store.usage();
             return new Salvage.Renewed(
-                    old.file().nodeId(),
-                    store.nodeId(),
-                    old.file().label(),
-                    old.aside(),
-                    kept.chunks(),
-                    kept.chunkBytes());
+                    old.nodeId(), store.nodeId(), old.label(), aside, kept.chunks(), kept.chunkBytes());
         }
     }
 
@@ -95,18 +97,6 @@ public final class DirectoryReset {
             throw new IOException(file
                     + " is undamaged: start the node as it is, unless it runs already. To reset the directory anyway,"
                     + " move that file away first");
-        }
-    }
-
-    private record Old(NodeFile file, Path aside) {}
-
-    private Old moveAside(Path root) throws IOException {
-        DirectoryLock lock = DirectoryLock.take(root, "rebuild", wallMillis.getAsLong());
-        try {
-            NodeFile file = NodeFile.read(root);
-            return new Old(file, moveAside(root, file));
-        } finally {
-            lock.close();
         }
     }
 

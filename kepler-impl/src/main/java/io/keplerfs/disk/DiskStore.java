@@ -10,12 +10,15 @@ import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,7 +44,7 @@ public final class DiskStore implements Store {
     private final MetadataDatabase metadata;
     private final Chunks chunks;
     private final BackupWriter backups;
-    private final FailureLatch failure;
+    private final FailureLatch failure = new FailureLatch();
     private final ThreadPoolExecutor readers;
     private final ThreadPoolExecutor workers;
     /**
@@ -49,32 +52,31 @@ public final class DiskStore implements Store {
      */
     private final AtomicLong searchedForDamage = new AtomicLong();
 
-    private boolean closed;
+    /** What {@link #close} closes, the newest first. So the workers end before the writer, for which they wait. */
+    private final Deque<AutoCloseable> opened;
 
-    private DiskStore(
-            DataDirectory directory,
-            MetadataDatabase metadata,
-            Chunks chunks,
-            Disk disk,
-            FailureLatch failure,
-            DiskOptions options) {
-        this.directory = directory;
-        this.backups = new BackupWriter(directory, metadata, disk, options);
-        this.metadata = metadata;
-        this.chunks = chunks;
-        this.failure = failure;
+    private DiskStore(DiskOptions options, Disk disk, Deque<AutoCloseable> opened) throws IOException {
+        this.opened = opened;
+        this.directory = DataDirectory.claim(options, disk, opened);
+        this.metadata = MetadataDatabase.open(directory, options, disk, failure, opened);
+        directory.publish();
+        this.chunks = new Chunks(directory, metadata, disk, failure, options.wallMillis());
         this.readers = pool("store-reader", MetadataDatabase.READERS, options);
         this.workers = pool("store-worker", options.workers(), options);
+        this.backups = new BackupWriter(directory, metadata, disk, options);
+        opened.push(backups::close);
+        log.info("opened {} as node {} ({}): {}", directory.root(), nodeId(), options.label(), usage());
     }
 
-    private static ThreadPoolExecutor pool(String role, int threads, DiskOptions options) {
-        return new ThreadPoolExecutor(
-                threads,
-                threads,
-                0,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MAX_WAITING),
-                work -> options.thread(role, work));
+    private ThreadPoolExecutor pool(String role, int threads, DiskOptions options) {
+        ThreadFactory named = work -> options.thread(role, work);
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_WAITING), named);
+        opened.push(() -> {
+            pool.shutdown();
+            Uninterruptibles.awaitTerminationUninterruptibly(pool);
+        });
+        return pool;
     }
 
     /**
@@ -93,25 +95,12 @@ public final class DiskStore implements Store {
                     "fsync is off for {}: a power cut loses acknowledged writes; never use it for data you need",
                     options.directory());
         }
-        DataDirectory directory = DataDirectory.claim(options, disk);
-        FailureLatch failure = new FailureLatch();
-        MetadataDatabase metadata = null;
-        boolean opened = false;
+        Deque<AutoCloseable> opened = new ArrayDeque<>();
         try {
-            metadata = MetadataDatabase.open(directory, options, disk, failure);
-            directory.publish(disk);
-            Chunks chunks = new Chunks(directory, metadata, disk, failure, options.wallMillis());
-            DiskStore store = new DiskStore(directory, metadata, chunks, disk, failure, options);
-            opened = true;
-            log.info("opened {} as node {} ({}): {}", directory.root(), store.nodeId(), options.label(), store.usage());
-            return store;
-        } finally {
-            if (!opened) {
-                if (metadata != null) {
-                    metadata.close();
-                }
-                directory.close();
-            }
+            return new DiskStore(options, disk, opened);
+        } catch (IOException | RuntimeException | Error failed) {
+            closeAll(opened, options.directory());
+            throw failed;
         }
     }
 
@@ -185,14 +174,13 @@ public final class DiskStore implements Store {
             failure.check();
             Optional<String> found = metadata.damage();
             if (found.isEmpty()) {
-                // SQLite has no checksums. So the next search reads all registers, whether anybody has met damage or
-                // not.
+                // SQLite has no checksums. So the next search reads all registers in any case.
                 searchedForDamage.set(-1);
                 return found;
             }
             String why = "meta.db in " + directory.root() + " is damaged: " + found.get()
                     + "; stop the node and run 'kepler rebuild --from-peers', which keeps its chunks";
-            failure.trip(why, new IOException(why));
+            failure.trip(why, null);
             return Optional.of(why);
         });
     }
@@ -260,23 +248,20 @@ public final class DiskStore implements Store {
 
     @Override
     public synchronized void close() {
-        if (closed) {
-            return;
+        if (!opened.isEmpty()) {
+            closeAll(opened, directory.root());
+            log.info("closed {}", directory.root());
         }
-        closed = true;
-        backups.close();
-        // Workers first, because they wait for the writer of the metadata, which never waits for them.
-        workers.shutdown();
-        readers.shutdown();
-        Uninterruptibles.awaitTerminationUninterruptibly(workers);
-        Uninterruptibles.awaitTerminationUninterruptibly(readers);
-        metadata.close();
-        try {
-            directory.close();
-        } catch (IOException failed) {
-            log.warn("the lock of {} was not released cleanly: {}", directory.root(), failed.toString());
+    }
+
+    private static void closeAll(Deque<AutoCloseable> opened, Path root) {
+        while (!opened.isEmpty()) {
+            try {
+                opened.pop().close();
+            } catch (Exception failed) {
+                log.warn("{} did not close cleanly; the next start replays its log: {}", root, failed.toString());
+            }
         }
-        log.info("closed {}", directory.root());
     }
 
     private <T> CompletableFuture<T> on(ThreadPoolExecutor threads, Callable<T> work) {

@@ -16,10 +16,12 @@ final class FailureLatch {
 
     private final AtomicReference<@Nullable String> reason = new AtomicReference<>();
 
-    void trip(String why, Throwable cause) {
+    /** @return the exception that every call gets from now on */
+    IOException trip(String why, @Nullable Throwable cause) {
         if (reason.compareAndSet(null, why)) {
             log.error("store failed, every call fails until the node restarts: {}", why, cause);
         }
+        return refusal();
     }
 
     Optional<String> reason() {
@@ -27,9 +29,12 @@ final class FailureLatch {
     }
 
     void check() throws IOException {
-        String why = reason.get();
-        if (why != null) {
-            throw new IOException("store failed: " + why + "; free or replace the disk and restart the node");
+        if (reason.get() != null) {
+            throw refusal();
         }
+    }
+
+    private IOException refusal() {
+        return new IOException("store failed: " + reason.get() + "; free or replace the disk and restart the node");
     }
 }

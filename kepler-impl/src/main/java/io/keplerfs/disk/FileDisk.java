@@ -1,5 +1,8 @@
 package io.keplerfs.disk;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.keplerfs.cli.console.Output;
 import java.io.File;
 import java.io.IOException;
@@ -10,18 +13,30 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.time.Duration;
 
-/**
- * Uses the real file system.
- *
- * @param fsync false turns every force into nothing
- */
-record FileDisk(boolean fsync) implements Disk {
+/** Uses the real file system. */
+final class FileDisk implements Disk {
     /** Writes in slices, because the JDK keeps a direct buffer per thread as large as its largest write from the heap. */
     static final int SLICE_BYTES = 512 * 1024;
 
     /** False on Windows, which cannot open a directory. NTFS journals names by itself. */
     private static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
+
+    /** No limit of the store is near with so many free bytes, so an answer may be a moment old. Every put asks. */
+    private static final long PLENTY_BYTES = 4L << 30;
+
+    private record Space(long free, long total) {}
+
+    private final LoadingCache<File, Space> recentSpace = CacheBuilder.newBuilder()
+            .expireAfterWrite(Duration.ofMillis(100))
+            .build(CacheLoader.from(file -> new Space(file.getUsableSpace(), file.getTotalSpace())));
+    private final boolean fsync;
+
+    /** @param fsync false turns every force into nothing */
+    FileDisk(boolean fsync) {
+        this.fsync = fsync;
+    }
 
     @Override
     public Output create(Path file) throws IOException {
@@ -75,12 +90,13 @@ record FileDisk(boolean fsync) implements Disk {
 
     @Override
     public long freeBytes(Path path) {
-        return path.toFile().getUsableSpace();
+        long recent = recentSpace.getUnchecked(path.toFile()).free();
+        return recent >= PLENTY_BYTES ? recent : path.toFile().getUsableSpace();
     }
 
     @Override
     public long totalBytes(Path path) {
-        return path.toFile().getTotalSpace();
+        return recentSpace.getUnchecked(path.toFile()).total();
     }
 
     private record ChannelOutput(Path file, FileChannel channel, boolean fsync) implements Output {

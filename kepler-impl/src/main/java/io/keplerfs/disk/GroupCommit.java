@@ -7,13 +7,11 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,9 +39,9 @@ final class GroupCommit {
 
     private final WriteConnection connection;
     private final FailureLatch failure;
-    private final Supplier<Optional<String>> missing;
+    private final DataDirectory directory;
     private final LongAdder damagedRows;
-    private final Runnable committed;
+
     private final LongSupplier wallMillis;
     private final String name;
     private final LinkedBlockingQueue<Submission<?>> queue = new LinkedBlockingQueue<>();
@@ -55,23 +53,18 @@ final class GroupCommit {
     @GuardedBy("this")
     private boolean closed;
 
-    /**
-     * @param missing says what is wrong if the directory has vanished. A commit into a deleted file would be lost
-     * @param damagedRows counts the functions that met one
-     * @param committed runs after each group
-     */
+    /** @param damagedRows counts the functions that met one */
     GroupCommit(
             WriteConnection connection,
             DiskOptions options,
             FailureLatch failure,
-            Supplier<Optional<String>> missing,
-            LongAdder damagedRows,
-            Runnable committed) {
+            DataDirectory directory,
+            LongAdder damagedRows) {
         this.connection = connection;
         this.failure = failure;
-        this.missing = missing;
+        this.directory = directory;
         this.damagedRows = damagedRows;
-        this.committed = committed;
+
         this.wallMillis = options.wallMillis();
         this.name = options.directory().toString();
         this.thread = options.thread("store-writer", this::run);
@@ -81,22 +74,13 @@ final class GroupCommit {
         thread.start();
     }
 
-    <T> CompletableFuture<T> submit(Function<SqlTransaction, T> function) {
+    synchronized <T> CompletableFuture<T> submit(Function<SqlTransaction, T> function) {
+        if (closed || queue.size() >= MAX_QUEUED) {
+            String why = closed ? "closed" : "overloaded: " + MAX_QUEUED + " transactions wait for its disk; try later";
+            return CompletableFuture.failedFuture(new IOException("store of " + name + " is " + why));
+        }
         Submission<T> submission = new Submission<>(function);
-        IOException refused = null;
-        synchronized (this) {
-            if (closed) {
-                refused = new IOException("store of " + name + " is closed");
-            } else if (queue.size() >= MAX_QUEUED) {
-                refused = new IOException("store of " + name + " is overloaded: " + MAX_QUEUED
-                        + " transactions wait for its disk; try later");
-            } else {
-                queue.add(submission);
-            }
-        }
-        if (refused != null) {
-            submission.future.completeExceptionally(refused);
-        }
+        queue.add(submission);
         return submission.future;
     }
 
@@ -132,8 +116,7 @@ final class GroupCommit {
 
     private void commit(List<Submission<?>> group) {
         try {
-            missing.get().ifPresent(why -> failure.trip(why, new IOException(why)));
-            failure.check();
+            directory.checkMounted(failure);
             connection.writeGroup(() -> runQueued(group));
             group.forEach(Submission::complete);
         } catch (IOException refused) {
@@ -141,7 +124,6 @@ final class GroupCommit {
             group.forEach(submission -> submission.fail(refused));
         }
         connection.commitIfDue();
-        committed.run();
     }
 
     /** Runs the group's first transaction, and adds queued ones for as long as there is room. */

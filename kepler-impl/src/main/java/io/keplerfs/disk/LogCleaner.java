@@ -3,7 +3,10 @@ package io.keplerfs.disk;
 import com.google.common.collect.EvictingQueue;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -143,14 +146,17 @@ final class LogCleaner {
         while (segment == commitLog.sizes().lastKey()) {
             metadata.writeNow(transaction -> true);
         }
-        moveNeeded(segment);
+        if (!moveNeeded(segment)) {
+            postpone(segment);
+            return;
+        }
         if (liveBytes().getOrDefault(segment, 0L) != 0) {
             // A row, its value or the count is damaged.
             metadata.repair().restoreAll();
             if (metadata.read(snapshot -> snapshot.tables().values().isNeeded(segment))) {
                 log.warn("{} stays until its damaged rows are replaced; check the disk", commitLog.file(segment));
                 metadata.noteDamagedRow();
-                otherBytes.put(segment, commitLog.sizes().getOrDefault(segment, 0L));
+                postpone(segment);
                 return;
             }
         }
@@ -159,7 +165,12 @@ final class LogCleaner {
         commitLog.retire(segment);
     }
 
-    private void moveNeeded(long segment) throws IOException {
+    private void postpone(long segment) {
+        otherBytes.put(segment, commitLog.sizes().getOrDefault(segment, 0L));
+    }
+
+    /** False if the file could not be opened, or the thread was interrupted. A later try may find its marks. */
+    private boolean moveNeeded(long segment) {
         List<Found> page = new ArrayList<>();
         try {
             LogFile.read(commitLog.file(segment), 0, (entry, span) -> {
@@ -174,8 +185,13 @@ final class LogCleaner {
         } catch (IOException unreadable) {
             // The count tells the caller whether values are left.
             log.warn("{} cannot be read to its end: {}", commitLog.file(segment), unreadable.toString());
+            if (unreadable instanceof ClosedChannelException
+                    || (unreadable instanceof FileSystemException && !(unreadable instanceof NoSuchFileException))) {
+                return false;
+            }
         }
         move(page);
+        return true;
     }
 
     private boolean isNeededMark(LogEntry entry, long segment) {
@@ -186,7 +202,7 @@ final class LogCleaner {
     /** A failure is a CompletionException, which tells it from a read error. */
     private void move(List<Found> page) {
         metadata.write(transaction -> {
-                    Tables tables = transaction.writable();
+                    Tables tables = transaction.tables();
                     for (Found found : page) {
                         if (found.entry() instanceof LogEntry.Accepted accepted) {
                             tables.registers().move(accepted, found.span());
@@ -206,7 +222,7 @@ final class LogCleaner {
     private void deleteEmptied() throws IOException {
         if (emptiedAt == 0) {
             metadata.writeNow(transaction -> emptied.stream()
-                    .mapToInt(transaction.writable().values()::forget)
+                    .mapToInt(transaction.tables().values()::forget)
                     .sum());
             emptiedAt = commitLog.end();
         }

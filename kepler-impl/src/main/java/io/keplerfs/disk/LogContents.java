@@ -1,8 +1,8 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.disk.OfflineDirectory.FastWrite;
-import io.keplerfs.disk.OfflineDirectory.NewestPlaces;
 import io.keplerfs.disk.OfflineDirectory.Place;
+import io.keplerfs.disk.OfflineDirectory.ValueId;
+import io.keplerfs.wire.MalformedMessageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,14 +10,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Finds the newest values in the {@link CommitLog} and the {@link OldJournal} of a stopped node, without {@code meta.db}. */
 final class LogContents {
-    private final NewestPlaces places = new NewestPlaces(new HashMap<>(), new HashMap<>());
+    private final Map<ValueId, Place> places = new HashMap<>();
     private final Set<Long> obsolete = new HashSet<>();
     private final List<Path> files;
-    private boolean complete = true;
+    private final boolean complete;
     private long oldSequence;
     private long end;
     private long behindLastEntry;
@@ -28,30 +29,40 @@ final class LogContents {
         List<Path> segments = LogFile.segments(root.resolve(CommitLog.DIRECTORY));
         files = new ArrayList<>(new OldJournal(root).files());
         files.addAll(segments);
+        int notesBefore = notes.size();
         for (Path file : files) {
-            int damaged = LogFile.read(file, 0, (entry, span) -> visit(entry, span, file));
-            if (damaged > 0) {
-                complete = false;
-                notes.add(file.getFileName() + " is damaged: " + damaged + " places skipped");
-            }
+            read(file, notes);
         }
         if (segments.size() < segmentsInUse || (files.isEmpty() && Files.isDirectory(root))) {
-            complete = false;
+
             notes.add("the commit log is not complete: segments are missing");
         }
         // An old journal may have left values out.
-        complete &= files.size() == segments.size();
-        places.registers().values().removeIf(place -> obsolete.contains(place.at()));
-        places.fastWrites().values().removeIf(place -> obsolete.contains(place.at()));
+        complete = notes.size() == notesBefore && files.size() == segments.size();
+        places.values().removeIf(place -> obsolete.contains(place.at()));
+    }
+
+    private void read(Path file, List<String> notes) throws IOException {
+        try {
+            int damaged = LogFile.read(file, 0, (entry, span) -> visit(entry, span, file));
+            if (damaged > 0) {
+                notes.add(file.getFileName() + " is damaged: " + damaged + " places skipped");
+            }
+        } catch (IOException unreadable) {
+            if (unreadable.getCause() instanceof MalformedMessageException) {
+                throw unreadable;
+            }
+            notes.add(file.getFileName() + " cannot be read to its end: " + unreadable);
+        }
     }
 
     private void visit(LogEntry entry, LogSpan span, Path file) {
         boolean followsDamage = span.position() != behindLastEntry && LogSpan.offset(span.position()) > 0;
         behindLastEntry = span.end();
         if (entry instanceof LogEntry.Accepted it) {
-            places.registers().put(it.key(), new Place(it.ballot(), file, span.position()));
+            places.put(new ValueId(it.key(), null), new Place(it.ballot(), file, span.position()));
         } else if (entry instanceof LogEntry.Fast it) {
-            places.fastWrites().put(new FastWrite(it.key(), it.id()), new Place(it.ballot(), file, span.position()));
+            places.put(new ValueId(it.key(), it.id()), new Place(it.ballot(), file, span.position()));
         } else if (entry instanceof LogEntry.Obsolete it && !followsDamage) {
             // The mark follows the value that replaces. If that is damaged, an older version is better than none.
             obsolete.add(it.position());
@@ -61,15 +72,11 @@ final class LogContents {
         } else if (entry instanceof LogEntry.OldGroup it) {
             oldSequence = it.sequence();
         } else if (entry instanceof LogEntry.OldRemoval it) {
-            if (it.id() == null) {
-                places.registers().remove(it.key());
-            } else {
-                places.fastWrites().remove(new FastWrite(it.key(), it.id()));
-            }
+            places.remove(new ValueId(it.key(), it.id()));
         }
     }
 
-    NewestPlaces places() {
+    Map<ValueId, Place> places() {
         return places;
     }
 
@@ -82,7 +89,7 @@ final class LogContents {
         return complete;
     }
 
-    boolean isAheadOf(ReadOnlyDatabase database) throws IOException {
+    boolean isAheadOf(ReadOnlyDatabase database) {
         return end > 0 ? end > database.number(CommitLog.POSITION) : oldSequence > database.number(OldJournal.SEQUENCE);
     }
 }

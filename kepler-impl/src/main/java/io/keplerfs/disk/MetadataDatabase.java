@@ -2,19 +2,21 @@ package io.keplerfs.disk;
 
 import io.keplerfs.spi.Store;
 import io.keplerfs.wire.MalformedMessageException;
+import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +69,7 @@ final class MetadataDatabase {
     private final LongAdder damagedRows = new LongAdder();
     private final ReadWriteLock segmentsInUse = new ReentrantReadWriteLock();
 
-    /** What {@link #close} closes, the newest first. */
+    /** What the store closes, the newest first. */
     private final Deque<AutoCloseable> opened;
 
     private MetadataDatabase(
@@ -82,22 +84,22 @@ final class MetadataDatabase {
         tables.sql().pragma("journal_size_limit = " + reserve);
         CommitLog commitLog = recover(tables, disk, failure);
         this.writing = new WriteConnection(root, disk, tables, commitLog, position(tables.sql(), root), failure);
-        this.readers = connectReaders(directory, options, reserve);
-        this.writer = new GroupCommit(
-                writing,
-                options,
-                failure,
-                directory::missing,
-                damagedRows,
-                () -> readers.committed(commitLog.appendedBytes()));
+        File wal = new File(directory.database() + "-wal");
+        this.readers = new ReadConnectionPool(
+                connectReaders(directory, options),
+                () -> wal.length() + commitLog.appendedBytes(),
+                LOG_GROWTH_PER_READ * reserve);
+        this.writer = new GroupCommit(writing, options, failure, directory, damagedRows);
         this.checkpointer =
                 new Checkpointer(connect(directory, options, READER_CACHE_KIB).sql(), writing, commitLog, 2 * reserve);
         this.cleaner = new LogCleaner(root, disk, this, commitLog);
     }
 
-    static MetadataDatabase open(DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure)
+    /** @param opened gets what the caller must close, also after a failure. Closing finishes all submitted transactions */
+    static MetadataDatabase open(
+            DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
             throws IOException {
-        Deque<AutoCloseable> opened = new ArrayDeque<>();
+
         try {
             unpackDriver(directory.temporary());
             // SQLite gives its log the same permissions as the database.
@@ -106,15 +108,12 @@ final class MetadataDatabase {
             metadata.start(directory, options);
             return metadata;
         } catch (SQLException | MetadataException | MalformedMessageException failed) {
-            closeAll(opened);
+
             throw new IOException(
                     directory.database() + " cannot be opened: " + failed.getMessage()
                             + ". Check the disk and its free space. If the file is damaged for good, make the directory"
                             + " a new member: kepler rebuild --from-peers " + directory.root(),
                     failed);
-        } catch (IOException failed) {
-            closeAll(opened);
-            throw failed;
         }
     }
 
@@ -162,7 +161,7 @@ final class MetadataDatabase {
         long usual = sql.number("PRAGMA synchronous");
         sql.pragma("cache_spill = ON");
         sql.pragma("synchronous = " + (usual == 0 ? "OFF" : "FULL"));
-        Schema.bringUpToDate(sql);
+        Schema.bringUpTo(Schema.version(), sql);
         sql.run("BEGIN IMMEDIATE");
         tables.commitAt(position, disk);
         sql.pragma("synchronous = " + usual);
@@ -194,7 +193,6 @@ final class MetadataDatabase {
             log.warn("meta.db in {} keeps its size, and will reuse the space: {}", root, failed.getMessage());
         }
         writeNow(transaction -> transaction
-                .writable()
                 .sql()
                 .update("DELETE FROM settings WHERE name IN (?, ?)", UNCONVERTED, OldJournal.SEQUENCE));
     }
@@ -226,7 +224,7 @@ final class MetadataDatabase {
         SqlConnection sql = connectToChange(directory.database());
         opened.push(sql);
 
-        String mode = sql.first("PRAGMA journal_mode = WAL", row -> row.text(1)).orElse("");
+        String mode = sql.text("PRAGMA journal_mode = WAL");
         if (!mode.equals("wal")) {
             throw new IOException(directory.database() + " cannot keep a write-ahead log (mode is '" + mode
                     + "'): put the data directory on a local disk");
@@ -238,15 +236,15 @@ final class MetadataDatabase {
         return Tables.over(sql, segments);
     }
 
-    private ReadConnectionPool connectReaders(DataDirectory directory, DiskOptions options, long reserve)
+    private BlockingQueue<Tables> connectReaders(DataDirectory directory, DiskOptions options)
             throws IOException, SQLException {
-        List<Tables> connections = new ArrayList<>();
+        BlockingQueue<Tables> connections = new ArrayBlockingQueue<>(READERS);
         for (int i = 0; i < READERS; i++) {
-            connections.add(connect(directory, options, READER_CACHE_KIB));
-            connections.get(i).sql().pragma("query_only = ON");
+            Tables tables = connect(directory, options, READER_CACHE_KIB);
+            tables.sql().pragma("query_only = ON");
+            connections.add(tables);
         }
-        return new ReadConnectionPool(
-                connections, Path.of(directory.database() + "-wal"), LOG_GROWTH_PER_READ * reserve);
+        return connections;
     }
 
     /** Opens a read-only connection for long queries. It accepts a file in any journal mode. */
@@ -282,15 +280,15 @@ final class MetadataDatabase {
 
     /** Checks every page. One table at a time, because the log grows during a query. */
     Optional<String> damage() throws IOException {
+        String names = "SELECT name FROM sqlite_master WHERE type = 'table'";
         writing.tryCommit();
-        List<String> names = read(snapshot -> snapshot.tables()
-                .sql()
-                .list("SELECT name FROM sqlite_master WHERE type = 'table'", row -> row.text(1)));
-        for (String table : names) {
-            String found = readCommitted(snapshot -> snapshot.tables()
-                    .sql()
-                    .first("PRAGMA quick_check(" + table + ")", row -> row.text(1))
-                    .orElse("no answer"));
+        for (String table : read(snapshot -> snapshot.sql().list(names, row -> row.text(1)))) {
+            String found;
+            try {
+                found = readers.query(snapshot -> snapshot.sql().text("PRAGMA quick_check(" + table + ")"));
+            } catch (SQLException failed) {
+                throw unreadable(failed);
+            }
             if (!found.equals("ok")) {
                 return Optional.of(found);
             }
@@ -329,8 +327,16 @@ final class MetadataDatabase {
         return await(writer.submit(function));
     }
 
+    /** Like {@link #writeNow}, without a result. */
+    void change(Consumer<SqlTransaction> change) throws IOException {
+        writeNow(transaction -> {
+            change.accept(transaction);
+            return true;
+        });
+    }
+
     /** Like {@link #query}, but waits for the result. Not for the writer's thread. */
-    <T> T read(Function<SqlSnapshot, T> function) throws IOException {
+    <T> T read(Function<SqlTransaction, T> function) throws IOException {
         return await(query(function));
     }
 
@@ -346,7 +352,7 @@ final class MetadataDatabase {
      * Runs the function on the calling thread. The future completes when all that it has seen is durable. A function that takes
      * long on the writer's connection runs again on one of its own.
      */
-    <T> CompletableFuture<T> query(Function<SqlSnapshot, T> function) throws IOException {
+    <T> CompletableFuture<T> query(Function<SqlTransaction, T> function) throws IOException {
         try {
             Optional<CompletableFuture<T>> answer = Optional.empty();
             if (writing.isAhead()) {
@@ -359,14 +365,8 @@ final class MetadataDatabase {
             return answer.isPresent() ? answer.get() : CompletableFuture.completedFuture(readers.query(function));
         } catch (SQLException failed) {
             throw unreadable(failed);
-        }
-    }
-
-    private <T> T readCommitted(Function<SqlSnapshot, T> function) throws IOException {
-        try {
-            return readers.query(function);
-        } catch (SQLException failed) {
-            throw unreadable(failed);
+        } catch (UncheckedIOException failed) {
+            throw failed.getCause();
         }
     }
 
@@ -375,21 +375,5 @@ final class MetadataDatabase {
             noteDamagedRow();
         }
         return new IOException("meta.db cannot be read: " + failed.getMessage(), failed);
-    }
-
-    /** Finishes all submitted transactions, then closes. No other thread may be reading or writing. */
-    void close() {
-        closeAll(opened);
-    }
-
-    /** When its last connection closes, SQLite runs a checkpoint. */
-    private static void closeAll(Deque<AutoCloseable> opened) {
-        while (!opened.isEmpty()) {
-            try {
-                opened.pop().close();
-            } catch (Exception failed) {
-                log.warn("the metadata did not close cleanly; the next start replays its log: {}", failed.toString());
-            }
-        }
     }
 }

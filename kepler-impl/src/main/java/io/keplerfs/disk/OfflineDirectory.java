@@ -5,6 +5,7 @@ import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.MalformedMessageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,7 +15,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * lock. Not thread-safe.
  */
 public final class OfflineDirectory implements Closeable {
-    private static final String DATABASE = "meta.db";
 
     /** The trash counts too, because a chunk there is as good as any. */
     private static final List<String> CHUNK_PLACES = List.of("chunks", "trash", "chunks/trash");
@@ -43,34 +45,18 @@ public final class OfflineDirectory implements Closeable {
      */
     public record Place(Ballot ballot, @Nullable Path file, long at) {}
 
-    /** Identifies a fast write. */
-    public record FastWrite(RegisterKey key, VersionId id) {}
-
     /**
-     * The newest values that this source has. Each list has at least one place, the best first.
+     * Identifies a value.
      *
-     * @param registers accepted values
-     * @param fastWrites acknowledged fast writes that were not delivered
+     * @param fastWrite id of a fast write that was acknowledged and not delivered, null for the accepted value of the register
      */
-    public record Contents(Map<RegisterKey, List<Place>> registers, Map<FastWrite, List<Place>> fastWrites) {}
+    public record ValueId(RegisterKey key, @Nullable VersionId fastWrite) {}
 
-    /** The newest values in the log or in {@code meta.db}. */
-    record NewestPlaces(Map<RegisterKey, Place> registers, Map<FastWrite, Place> fastWrites) {
-        boolean isIn(NewestPlaces other) {
-            return other.registers.keySet().containsAll(registers.keySet())
-                    && other.fastWrites.keySet().containsAll(fastWrites.keySet());
-        }
-
-        void retain(NewestPlaces other) {
-            registers.keySet().retainAll(other.registers.keySet());
-            fastWrites.keySet().retainAll(other.fastWrites.keySet());
-        }
-    }
-
-    private OfflineDirectory(Path source, @Nullable DirectoryLock lock, @Nullable ReadOnlyDatabase database) {
+    private OfflineDirectory(Path source, @Nullable DirectoryLock lock) throws IOException {
         this.source = source;
         this.lock = lock;
-        this.database = database;
+        this.database =
+                Files.isRegularFile(source) ? ReadOnlyDatabase.open(source) : openIfReadable(source.resolve("meta.db"));
     }
 
     /**
@@ -80,7 +66,7 @@ public final class OfflineDirectory implements Closeable {
      */
     public static OfflineDirectory open(Path source, long nowMillis) throws IOException {
         if (Files.isRegularFile(source)) {
-            return new OfflineDirectory(source, null, ReadOnlyDatabase.open(source));
+            return new OfflineDirectory(source, null);
         }
         if (Stream.of("chunks", CommitLog.DIRECTORY, OldJournal.DIRECTORY)
                 .map(source::resolve)
@@ -89,13 +75,10 @@ public final class OfflineDirectory implements Closeable {
         }
         // A directory without write permission has no running node, so it needs no lock.
         DirectoryLock lock = Files.isWritable(source) ? DirectoryLock.take(source, "rebuild", nowMillis) : null;
-        List<String> notes = new ArrayList<>();
-        OfflineDirectory directory = new OfflineDirectory(source, lock, openDatabase(source.resolve(DATABASE), notes));
-        directory.notes.addAll(notes);
-        return directory;
+        return new OfflineDirectory(source, lock);
     }
 
-    private static @Nullable ReadOnlyDatabase openDatabase(Path file, List<String> notes) {
+    private @Nullable ReadOnlyDatabase openIfReadable(Path file) {
         if (!Files.exists(file)) {
             notes.add("meta.db is missing");
             return null;
@@ -122,66 +105,44 @@ public final class OfflineDirectory implements Closeable {
         notes.add(note);
     }
 
-    /** Reads the whole source. To be called once. */
-    public Contents contents() throws IOException {
-        LogContents logged = new LogContents(source, notes);
-        NewestPlaces log = logged.places();
-        NewestPlaces metadata = new NewestPlaces(new HashMap<>(), new HashMap<>());
-
-        boolean toItsEnd = readDatabase(metadata);
-        if (database != null && !logged.isEmpty()) {
-            removeDeleted(logged, metadata, toItsEnd ? database : null);
+    /** Reads the whole source, and returns the places of its newest values, the best first. To be called once. */
+    public Map<ValueId, List<Place>> contents() throws IOException {
+        LogContents log = new LogContents(source, notes);
+        Map<ValueId, Place> rows = new HashMap<>();
+        if (database != null) {
+            List<String> damage = database.visit((id, ballot) -> rows.put(id, new Place(ballot, null, 0)));
+            notes.addAll(damage);
+            if (!log.isEmpty() && !(damage.isEmpty() && removeDeleted(log, rows.keySet(), database))) {
+                notes.add("neither the log nor meta.db is complete: deleted files may come back");
+            }
         }
-        return new Contents(merged(log.registers, metadata.registers), merged(log.fastWrites, metadata.fastWrites));
+        Map<ValueId, List<Place>> merged = new HashMap<>();
+        log.places().forEach((id, place) -> merged.put(id, List.of(place)));
+        rows.forEach((id, row) -> merged.merge(id, List.of(row), (logged, same) -> bestFirst(logged.get(0), row)));
+        return merged;
     }
 
     /**
      * Removes entries that were deleted since: if one of the two sources ends earlier and the other one is complete, entries
-     * that only the earlier one has are gone. If neither is complete, all entries stay.
+     * that only the earlier one has are gone. If neither is complete, all entries stay, and the result is false.
      */
-    private void removeDeleted(LogContents logged, NewestPlaces metadata, @Nullable ReadOnlyDatabase readable)
-            throws IOException {
-        NewestPlaces log = logged.places();
-        boolean behind = readable == null || logged.isAheadOf(readable);
-        if (readable != null && !behind && (log.isIn(metadata) || readable.isWhole())) {
-            log.retain(metadata);
-        } else if (readable != null
-                && behind
-                && logged.isComplete()
-                && readable.number(MetadataDatabase.UNCONVERTED) == 0) {
-            notes.add("meta.db is behind the commit log");
-            metadata.retain(log);
-        } else {
-            notes.add("neither the log nor meta.db is complete: deleted files may come back");
-        }
-    }
-
-    /** @return whether all rows were read, as far as that can be known */
-    private boolean readDatabase(NewestPlaces known) {
-        ReadOnlyDatabase readable = database;
-        if (readable == null) {
-            return false;
-        }
-        int before = notes.size();
+    private boolean removeDeleted(LogContents log, Set<ValueId> rows, ReadOnlyDatabase readable) {
+        Set<ValueId> logged = log.places().keySet();
         try {
-            readable.registers((key, ballot) -> known.registers.put(key, new Place(ballot, null, 0)));
-        } catch (IOException | MetadataException damaged) {
-            notes.add("registers: " + damaged.getMessage());
+            boolean behind = log.isAheadOf(readable);
+            if (!behind && (rows.containsAll(logged) || readable.isWhole())) {
+                logged.retainAll(rows);
+                return true;
+            }
+            if (behind && log.isComplete() && readable.number(MetadataDatabase.UNCONVERTED) == 0) {
+                notes.add("meta.db is behind the commit log");
+                rows.retainAll(logged);
+                return true;
+            }
+        } catch (MetadataException | MalformedMessageException damaged) {
+            notes.add("meta.db is damaged: " + damaged.getMessage());
         }
-        try {
-            readable.fastWrites((write, ballot) -> known.fastWrites.put(write, new Place(ballot, null, 0)));
-        } catch (IOException | MetadataException damaged) {
-            notes.add("fast writes: " + damaged.getMessage());
-        }
-        return notes.size() == before;
-    }
-
-    private static <K> Map<K, List<Place>> merged(Map<K, Place> log, Map<K, Place> metadata) {
-        Map<K, List<Place>> merged = new HashMap<>();
-        log.forEach((key, where) -> merged.put(key, List.of(where)));
-        metadata.forEach((key, where) ->
-                merged.merge(key, List.of(where), (known, other) -> bestFirst(known.get(0), other.get(0))));
-        return merged;
+        return false;
     }
 
     /** The copy in the log comes first, because it has a checksum. */
@@ -190,25 +151,10 @@ public final class OfflineDirectory implements Closeable {
     }
 
     /** The encoded value at this place. */
-    public byte[] value(RegisterKey key, Place where) throws IOException {
+    public byte[] value(ValueId id, Place where) throws IOException {
         return where.file() == null
-                ? metadata().value(key)
+                ? Objects.requireNonNull(database).value(id)
                 : LogFile.valueAt(where.file(), where.at()).value();
-    }
-
-    /** The encoded value of a fast write at this place. */
-    public byte[] value(FastWrite write, Place where) throws IOException {
-        return where.file() == null
-                ? metadata().value(write)
-                : LogFile.valueAt(where.file(), where.at()).value();
-    }
-
-    private ReadOnlyDatabase metadata() {
-        ReadOnlyDatabase readable = database;
-        if (readable == null) {
-            throw new IllegalArgumentException("nothing was located in " + source + "/meta.db");
-        }
-        return readable;
     }
 
     /**
@@ -238,13 +184,9 @@ public final class OfflineDirectory implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try {
+        try (lock) {
             if (database != null) {
                 database.close();
-            }
-        } finally {
-            if (lock != null) {
-                lock.close();
             }
         }
     }

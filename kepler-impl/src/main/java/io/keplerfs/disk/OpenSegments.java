@@ -4,9 +4,11 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.RemovalNotification;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -30,12 +32,25 @@ final class OpenSegments implements AutoCloseable {
         this.directory = directory;
     }
 
+    /**
+     * @throws IOException if the entry is lost
+     * @throws UncheckedIOException if the file exists and cannot be opened. That is no damage: the process may lack descriptors
+     */
     ByteBuffer frame(LogSpan span) throws IOException {
+        boolean interrupted = false;
         try {
-            return read(span);
-        } catch (ClosedChannelException evictedOrInterrupted) {
-            forget(LogSpan.segment(span.position()));
-            return read(span);
+            while (true) {
+                try {
+                    return read(span);
+                } catch (ClosedChannelException evictedOrInterrupted) {
+                    interrupted |= Thread.interrupted();
+                    forget(LogSpan.segment(span.position()));
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -45,7 +60,11 @@ final class OpenSegments implements AutoCloseable {
             FileChannel file = open.get(segment, () -> FileChannel.open(LogFile.segment(directory, segment)));
             return LogFile.fill(ByteBuffer.allocate(span.bytes()), file, LogSpan.offset(span.position()));
         } catch (ExecutionException failed) {
-            throw new IOException(failed.getMessage(), failed);
+            if (failed.getCause() instanceof NoSuchFileException) {
+                throw new IOException(failed.getMessage(), failed);
+            }
+            throw new UncheckedIOException(
+                    new IOException("the commit log cannot be opened: " + failed.getMessage(), failed));
         }
     }
 

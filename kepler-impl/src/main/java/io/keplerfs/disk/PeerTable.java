@@ -7,29 +7,31 @@ import java.sql.SQLException;
 import java.util.List;
 
 /** Keeps the last known members in the table {@code peers}. */
-record PeerTable(SqlConnection sql) {
-    private static final String COLUMNS =
-            "id, label, zone, weight, addr, http_port, gossip_port, transfer_port, incarnation, status";
+interface PeerTable extends SqlTable {
+    String COLUMNS = "id, label, zone, weight, addr, http_port, gossip_port, transfer_port, incarnation, status";
 
-    List<MemberInfo> all() {
-        return sql.list("SELECT " + COLUMNS + " FROM peers ORDER BY id", PeerTable::fromRow);
+    @Override
+    default List<MemberInfo> peers() {
+        return sql().list("SELECT " + COLUMNS + " FROM peers ORDER BY id", PeerTable::fromRow);
     }
 
-    void put(MemberInfo peer, long nowMillis) {
+    @Override
+    default void putPeer(MemberInfo peer) {
         NodeAddress address = peer.address();
-        sql.update(
-                "INSERT OR REPLACE INTO peers(" + COLUMNS + ", last_seen) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                peer.id(),
-                peer.label(),
-                peer.zone(),
-                peer.weight(),
-                address.host(),
-                address.httpPort(),
-                address.gossipPort(),
-                address.transferPort(),
-                peer.incarnation(),
-                peer.state(),
-                nowMillis);
+        sql().update(
+                        "INSERT OR REPLACE INTO peers(" + COLUMNS
+                                + ", last_seen) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                        peer.id(),
+                        peer.label(),
+                        peer.zone(),
+                        peer.weight(),
+                        address.host(),
+                        address.httpPort(),
+                        address.gossipPort(),
+                        address.transferPort(),
+                        peer.incarnation(),
+                        peer.state(),
+                        nowMillis());
     }
 
     private static MemberInfo fromRow(SqlRow row) throws SQLException {

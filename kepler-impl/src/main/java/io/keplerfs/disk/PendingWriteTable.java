@@ -25,7 +25,7 @@ final class PendingWriteTable {
 
     private static final String COLUMNS =
             "bucket, shard, key, id, ballot_time, ballot_node, value, checksum, log_position, log_bytes";
-    private static final String THIS_WRITE = RegisterTable.THIS_KEY + " AND id = ?4";
+    static final String THIS_WRITE = RegisterTable.THIS_KEY + " AND id = ?4";
     private static final String SELECT = "SELECT " + COLUMNS + " FROM intents ";
     private static final String ORDER = " ORDER BY bucket, shard, key, ballot_time, ballot_node, id";
 
@@ -52,7 +52,7 @@ final class PendingWriteTable {
     }
 
     List<PendingWriteRow> of(RegisterKey key) {
-        return whole("WHERE bucket = ? AND shard = ? AND key = ?", key.bucket(), key.shard(), key.key());
+        return whole(RegisterTable.THIS_KEY, key);
     }
 
     List<PendingWriteRow> all(@Nullable String bucket) {
@@ -96,18 +96,9 @@ final class PendingWriteTable {
         LogSpan span = values.append(
                 new LogEntry.Fast(key, write.id(), write.ballot(), write.value()),
                 span(key, write.id()).orElse(LogSpan.NONE));
+        String put = "INSERT OR REPLACE INTO intents(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
         sql.update(
-                "INSERT OR REPLACE INTO intents(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                key.bucket(),
-                key.shard(),
-                key.key(),
-                write.id(),
-                write.ballot().time(),
-                write.ballot().node(),
-                write.value(),
-                checksumOf(write),
-                span.position(),
-                span.bytes());
+                put, key, write.id(), write.ballot(), write.value(), checksumOf(write), span.position(), span.bytes());
     }
 
     /** Appends the write to the log once more, if its row still points to this place. */
@@ -115,26 +106,20 @@ final class PendingWriteTable {
         RegisterKey key = write.key();
         if (span(key, write.id()).equals(Optional.of(from))) {
             long to = values.append(write, from).position();
-            sql.update(
-                    "UPDATE intents SET log_position = ?5" + THIS_WRITE,
-                    key.bucket(),
-                    key.shard(),
-                    key.key(),
-                    write.id(),
-                    to);
+            sql.update("UPDATE intents SET log_position = ?5" + THIS_WRITE, key, write.id(), to);
         }
     }
 
     void remove(RegisterKey key, VersionId id) {
         span(key, id).ifPresent(span -> {
-            sql.update("DELETE FROM intents" + THIS_WRITE, key.bucket(), key.shard(), key.key(), id);
+            sql.update("DELETE FROM intents" + THIS_WRITE, key, id);
             values.release(key, span);
         });
     }
 
     private Optional<LogSpan> span(RegisterKey key, VersionId id) {
         String query = "SELECT log_position, log_bytes FROM intents" + THIS_WRITE;
-        return sql.first(query, row -> row.span(1), key.bucket(), key.shard(), key.key(), id);
+        return sql.first(query, row -> row.span(1), key, id);
     }
 
     /** Length and CRC-32C of the body of its log entry. */

@@ -12,15 +12,8 @@ import java.util.zip.CRC32C;
  *      | piece 0 | piece 1 | ... |
  * </pre>
  */
-final class PieceChecksums {
+record PieceChecksums(byte[] encoded) {
     static final int PIECE_BYTES = 64 * 1024;
-
-    private final byte[] encoded;
-
-    /** @param encoded the column, as read */
-    PieceChecksums(byte[] encoded) {
-        this.encoded = encoded;
-    }
 
     /** Computes the checksums of the bytes between position and limit. The position does not move. */
     static PieceChecksums of(ByteBuffer bytes) {
@@ -41,10 +34,6 @@ final class PieceChecksums {
     boolean match(int piece, ByteBuffer bytes) {
         int at = piece * Integer.BYTES;
         return at + Integer.BYTES <= encoded.length && ByteBuffer.wrap(encoded).getInt(at) == sum(bytes.duplicate());
-    }
-
-    byte[] encoded() {
-        return encoded;
     }
 
     private static int sum(ByteBuffer bytes) {

@@ -12,119 +12,137 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the tasks of the replication queue in the table {@code replication_queue}. */
-record QueueTable(SqlConnection sql) {
-    private static final String COLUMNS =
-            "kind, id, target_node_id, epoch, reason, attempts, last_attempt, next_attempt, priority, bytes";
-    private static final String SELECT = "SELECT " + COLUMNS + " FROM replication_queue ";
-    private static final String OLDEST_FIRST = " ORDER BY next_attempt, kind, id, target_node_id LIMIT ?";
-    private static final String DUE = SELECT + "WHERE next_attempt <= ?" + OLDEST_FIRST;
-    private static final String DUE_FOR = SELECT + "WHERE target_node_id = ? AND next_attempt <= ?" + OLDEST_FIRST;
-    private static final String PUT =
-            "INSERT OR REPLACE INTO replication_queue(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+interface QueueTable extends SqlTable {
+    String COLUMNS = "kind, id, target_node_id, epoch, reason, attempts, last_attempt, next_attempt, priority, bytes";
+    String SELECT = "SELECT " + COLUMNS + " FROM replication_queue ";
+    String OLDEST_FIRST = " ORDER BY next_attempt, kind, id, target_node_id LIMIT ?";
+    String DUE = SELECT + "WHERE next_attempt <= ?" + OLDEST_FIRST;
+    String DUE_FOR = SELECT + "WHERE target_node_id = ? AND next_attempt <= ?" + OLDEST_FIRST;
+    String PUT = "INSERT OR REPLACE INTO replication_queue(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
-    private static final String DUE_AT =
-            SELECT + "WHERE target_node_id = ? AND priority = ? AND next_attempt <= ?" + OLDEST_FIRST;
+    String DUE_AT = SELECT + "WHERE target_node_id = ? AND priority = ? AND next_attempt <= ?" + OLDEST_FIRST;
 
     /** The id of a task that copies a chunk begins with the 32 bytes of the chunk's id. */
-    private static final String BACKLOG = """
+    String BACKLOG = """
             SELECT priority, count(*), count(DISTINCT CASE WHEN priority <> 'SMALL' THEN substr(id, 1, 32) END), sum(bytes)
               FROM replication_queue WHERE ? IN ('', kind) GROUP BY priority""";
 
-    private static final String COPIES_FOR = """
+    String COPIES_FOR = """
             SELECT count(*) FROM (SELECT 1 FROM replication_queue
               WHERE target_node_id = ? AND priority IN ('ONE_COPY_LEFT', 'UNDER_REPLICATED', 'MOVE', 'OTHER') LIMIT ?)""";
 
     /** Finds the targets one by one in the index, however many tasks each has. A damaged id must not hide the others. */
-    private static final String NEXT_TARGET = """
+    String NEXT_TARGET = """
             SELECT target_node_id FROM replication_queue
             WHERE target_node_id > ? AND length(target_node_id) = 16 ORDER BY target_node_id LIMIT 1""";
 
-    private static final String REMOVE_FOR = """
+    String REMOVE_FOR = """
             DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN
               (SELECT kind, id, target_node_id FROM replication_queue WHERE target_node_id = ?
                 ORDER BY priority, next_attempt, kind, id LIMIT ?)""";
 
-    List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {
+    @Override
+    default List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {
         return target == null
-                ? sql.list(DUE, QueueTable::fromRow, nowMillis, limit)
-                : sql.list(DUE_FOR, QueueTable::fromRow, target, nowMillis, limit);
+                ? sql().list(DUE, QueueTable::fromRow, nowMillis, limit)
+                : sql().list(DUE_FOR, QueueTable::fromRow, target, nowMillis, limit);
     }
 
-    List<QueueRow> due(NodeId target, Priority priority, long nowMillis, int limit) {
-        return sql.list(DUE_AT, QueueTable::fromRow, target, priority.name(), nowMillis, limit);
+    @Override
+    default List<QueueRow> due(NodeId target, Priority priority, long nowMillis, int limit) {
+        return sql().list(DUE_AT, QueueTable::fromRow, target, priority, nowMillis, limit);
+    }
+
+    @Override
+    default List<Backlog> backlog() {
+        return backlogOf("");
     }
 
     /** @param kind empty for all kinds */
-    List<Backlog> backlogOf(String kind) {
-        return sql.list(
-                BACKLOG,
-                row -> new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4)),
-                kind);
+    @Override
+    default List<Backlog> backlogOf(String kind) {
+        return sql().list(
+                        BACKLOG,
+                        row -> new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4)),
+                        kind);
     }
 
-    void makeAllDue(long nowMillis) {
-        sql.update("UPDATE replication_queue SET next_attempt = ? WHERE next_attempt > ?", nowMillis, nowMillis);
+    @Override
+    default void makeAllDue(long nowMillis) {
+        sql().update("UPDATE replication_queue SET next_attempt = ? WHERE next_attempt > ?", nowMillis, nowMillis);
     }
 
-    long size() {
-        return sql.number("SELECT count(*) FROM replication_queue");
+    @Override
+    default long queued() {
+        return sql().number("SELECT count(*) FROM replication_queue");
     }
 
-    boolean has(QueueRow task) {
+    @Override
+    default boolean hasTask(QueueRow task) {
         String query = "SELECT count(*) FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
-        return sql.number(query, task.kind(), task.id(), task.target()) > 0;
+        return sql().number(query, task.kind(), task.id(), task.target()) > 0;
     }
 
-    boolean has(String kind) {
-        return sql.number("SELECT EXISTS (SELECT 1 FROM replication_queue WHERE kind = ?)", kind) > 0;
+    @Override
+    default boolean isQueued(String kind) {
+        return sql().number("SELECT EXISTS (SELECT 1 FROM replication_queue WHERE kind = ?)", kind) > 0;
     }
 
-    long copies(Set<NodeId> targets, long most) {
+    @Override
+    default long copiesQueued(Set<NodeId> targets, long most) {
         long copies = 0;
         for (NodeId target : targets) {
             if (copies < most) {
-                copies += sql.number(COPIES_FOR, target, most - copies);
+                copies += sql().number(COPIES_FOR, target, most - copies);
             }
         }
         return copies;
     }
 
-    Set<NodeId> targets() {
+    @Override
+    default Set<NodeId> queuedTargets() {
         Set<NodeId> targets = new LinkedHashSet<>();
-        Optional<NodeId> target = sql.first(NEXT_TARGET, row -> row.node(1), new byte[0]);
+        Optional<NodeId> target = sql().first(NEXT_TARGET, row -> row.node(1), new byte[0]);
         while (target.isPresent() && targets.add(target.get())) {
-            target = sql.first(NEXT_TARGET, row -> row.node(1), target.get());
+            target = sql().first(NEXT_TARGET, row -> row.node(1), target.get());
         }
         return targets;
     }
 
-    int removeAllBut(Set<NodeId> kept, int limit) {
+    @Override
+    default int dequeueAllBut(Set<NodeId> kept, int limit) {
         int removed = 0;
-        for (NodeId target : targets()) {
+        for (NodeId target : queuedTargets()) {
             if (!kept.contains(target)) {
-                removed += sql.update(REMOVE_FOR, target, limit - removed);
+                removed += sql().update(REMOVE_FOR, target, limit - removed);
             }
         }
         return removed;
     }
 
-    void put(QueueRow task) {
-        sql.update(
-                PUT,
-                task.kind(),
-                task.id(),
-                task.target(),
-                task.epoch(),
-                task.reason(),
-                task.attempts(),
-                task.lastAttemptMillis(),
-                task.nextAttemptMillis(),
-                task.priority().name(),
-                task.bytes());
+    @Override
+    default void enqueue(QueueRow task) {
+        sql().update(
+                        PUT,
+                        task.kind(),
+                        task.id(),
+                        task.target(),
+                        task.epoch(),
+                        task.reason(),
+                        task.attempts(),
+                        task.lastAttemptMillis(),
+                        task.nextAttemptMillis(),
+                        task.priority(),
+                        task.bytes());
     }
 
-    void remove(String kind, byte[] id, NodeId target) {
-        sql.update("DELETE FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?", kind, id, target);
+    @Override
+    default void dequeue(String kind, byte[] id, NodeId target) {
+        sql().update(
+                        "DELETE FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?",
+                        kind,
+                        id,
+                        target);
     }
 
     private static QueueRow fromRow(SqlRow row) throws SQLException {

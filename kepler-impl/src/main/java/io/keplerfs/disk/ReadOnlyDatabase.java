@@ -1,23 +1,20 @@
 package io.keplerfs.disk;
 
+import io.keplerfs.disk.OfflineDirectory.ValueId;
 import io.keplerfs.spi.Ballot;
-import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.wire.MalformedMessageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteJDBCLoader;
 
 /** Reads a {@code meta.db}, or a backup of one, of any schema up to this release's. It never writes. */
 final class ReadOnlyDatabase implements Closeable {
-    private static final Logger log = LoggerFactory.getLogger(ReadOnlyDatabase.class);
 
     private static final String KEY = "bucket, shard, key";
     private static final String ACCEPTED =
@@ -62,70 +59,51 @@ final class ReadOnlyDatabase implements Closeable {
     }
 
     /**
-     * Visits every register with a value. If a damaged page ends the scan, a second one starts from the other end, so some
-     * registers may come twice.
+     * Visits every register with a value, and every fast write. If a damaged page ends the scan of the registers, a second one
+     * starts from the other end, so some may come twice.
      *
-     * @throws IOException if some may be missing
+     * @return why some may be missing
      */
-    void registers(BiConsumer<RegisterKey, Ballot> visitor) throws IOException {
+    List<String> visit(BiConsumer<ValueId, Ballot> visitor) {
+        List<String> damage = new ArrayList<>();
         String accepted = ACCEPTED + (pointsIntoLog() ? " OR log_position <> 0" : "");
-        SqlConnection.RowVisitor rows = row -> visitor.accept(row.register(1), row.ballot(4));
-        try {
-            all(accepted + " ORDER BY " + (pointsIntoLog() ? "id" : KEY), rows);
-        } catch (IOException damaged) {
-            all(accepted + (pointsIntoLog() ? " ORDER BY id DESC" : BACKWARDS), rows);
-            throw damaged;
-        }
+        SqlConnection.RowVisitor registers = row -> visitor.accept(new ValueId(row.register(1), null), row.ballot(4));
+        scan(accepted + " ORDER BY " + (pointsIntoLog() ? "id" : KEY), registers)
+                .ifPresent(why -> {
+                    String backwards = accepted + (pointsIntoLog() ? " ORDER BY id DESC" : BACKWARDS);
+                    damage.add("registers: " + scan(backwards, registers).orElse(why));
+                });
+        String fastWrites = "SELECT " + KEY + ", id, ballot_time, ballot_node FROM intents";
+        scan(fastWrites, row -> visitor.accept(new ValueId(row.register(1), row.version(4)), row.ballot(5)))
+                .ifPresent(why -> damage.add("fast writes: " + why));
+        return damage;
     }
 
-    /** @throws IOException if some may be missing */
-    void fastWrites(BiConsumer<OfflineDirectory.FastWrite, Ballot> visitor) throws IOException {
-        all(
-                "SELECT " + KEY + ", id, ballot_time, ballot_node FROM intents",
-                row -> visitor.accept(new OfflineDirectory.FastWrite(row.register(1), row.version(4)), row.ballot(5)));
-    }
-
-    /** Visits all rows and skips damaged ones. In one query, because a damaged key would be a wrong cursor. */
-    private void all(String query, SqlConnection.RowVisitor visitor) throws IOException {
-        List<Exception> damagedRows = new ArrayList<>();
+    /** Skips damaged rows, and returns what is wrong. One query reads all, because a damaged key would be a wrong cursor. */
+    private Optional<String> scan(String query, SqlConnection.RowVisitor visitor) {
+        List<Exception> skipped = new ArrayList<>();
         try {
             sql.forEach(query, row -> {
                 try {
                     visitor.visit(row);
                 } catch (SQLException | IllegalArgumentException damaged) {
-                    damagedRows.add(damaged);
+                    skipped.add(damaged);
                 }
             });
         } catch (MetadataException damaged) {
-            sql.forgetFailure();
-            throw new IOException(file + " cannot be read to its end: " + damaged.getMessage(), damaged);
+            return Optional.of(file + " cannot be read to its end: " + damaged.getMessage());
         }
-        if (!damagedRows.isEmpty()) {
-            throw new IOException(file + " has " + damagedRows.size() + " damaged rows", damagedRows.get(0));
-        }
+        return skipped.isEmpty() ? Optional.empty() : Optional.of(file + " has " + skipped.size() + " damaged rows");
     }
 
     /** Checks every page for damage. */
     boolean isWhole() {
-        try {
-            return sql.first("PRAGMA quick_check(1)", row -> row.text(1))
-                    .filter("ok"::equals)
-                    .isPresent();
-        } catch (MetadataException damaged) {
-            log.debug("check of {}", file, damaged);
-            sql.forgetFailure();
-            return false;
-        }
+        return sql.text("PRAGMA quick_check(1)").equals("ok");
     }
 
     /** A setting of one long, 0 if there is none. */
-    long number(String setting) throws IOException {
-        try {
-            return new SettingTable(sql).number(setting);
-        } catch (MetadataException | MalformedMessageException damaged) {
-            sql.forgetFailure();
-            throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
-        }
+    long number(String setting) {
+        return new SettingTable(sql).number(setting);
     }
 
     /** Throws the reason why no node can start with this database and the log in this directory, if there is one. */
@@ -136,24 +114,18 @@ final class ReadOnlyDatabase implements Closeable {
         }
     }
 
-    byte[] value(RegisterKey key) throws IOException {
+    byte[] value(ValueId id) throws IOException {
+        if (id.fastWrite() != null) {
+            String query = "SELECT value FROM intents" + PendingWriteTable.THIS_WRITE;
+            return valueOf(query, row -> row.bytes(1), id.key(), id.fastWrite());
+        }
+
         String before = RegisterTable.OF_EVERY_SCHEMA
                 + (columns.contains("checksum") ? ", live * length(value), checksum, 0, 0" : ", 0, NULL, 0, 0");
         String query =
                 "SELECT " + (pointsIntoLog() ? RegisterTable.COLUMNS : before) + " FROM files" + RegisterTable.THIS_KEY;
         RegisterTable table = Tables.over(sql, segments).registers();
-        return valueOf(query, row -> table.fromRow(row).value(), key.bucket(), key.shard(), key.key());
-    }
-
-    byte[] value(OfflineDirectory.FastWrite write) throws IOException {
-        RegisterKey key = write.key();
-        return valueOf(
-                "SELECT value FROM intents WHERE bucket = ? AND shard = ? AND key = ? AND id = ?",
-                row -> row.bytes(1),
-                key.bucket(),
-                key.shard(),
-                key.key(),
-                write.id());
+        return valueOf(query, row -> table.fromRow(row).value(), id.key());
     }
 
     private byte[] valueOf(String query, SqlConnection.RowMapper<byte[]> value, Object... values) throws IOException {
@@ -161,7 +133,7 @@ final class ReadOnlyDatabase implements Closeable {
             return sql.first(query, value, values)
                     .orElseThrow(() -> new IOException(file + " has changed while it was read"));
         } catch (MetadataException damaged) {
-            sql.forgetFailure();
+
             throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
         }
     }

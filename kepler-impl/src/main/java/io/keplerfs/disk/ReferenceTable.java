@@ -16,181 +16,166 @@ import org.jspecify.annotations.Nullable;
  * Keeps references in the table {@code chunk_refs}. Every change also updates {@code chunks.unreferenced_since} in the same
  * transaction, so that the collector finds its chunks without a scan.
  */
-record ReferenceTable(SqlConnection sql, DigestTable digests) {
-    private static final String COLUMNS = "SELECT chunk_id, upload_id, bucket, key, state, since FROM ";
-    private static final String SELECT = COLUMNS + "chunk_refs ";
+interface ReferenceTable extends SqlTable {
+    String COLUMNS = "SELECT chunk_id, upload_id, bucket, key, state, since FROM ";
+    String SELECT = COLUMNS + "chunk_refs ";
     /**
      * Names the partial index, so that no query scans released references. The condition is that of the index, word for word.
      */
-    static final String LIVE = "chunk_refs INDEXED BY chunk_refs_live WHERE state <> 'DROPPED' AND ";
+    String LIVE = "chunk_refs INDEXED BY chunk_refs_live WHERE state <> 'DROPPED' AND ";
 
-    private static final String PUT =
-            "INSERT INTO chunk_refs(chunk_id, upload_id, bucket, key, state, since) VALUES (?, ?, ?, ?, ?, ?)"
-                    + " ON CONFLICT (chunk_id, upload_id) DO NOTHING";
+    String PUT = "INSERT INTO chunk_refs(chunk_id, upload_id, bucket, key, state, since) VALUES (?, ?, ?, ?, ?, ?)"
+            + " ON CONFLICT (chunk_id, upload_id) DO NOTHING";
 
-    List<Reference> of(ChunkId chunk, int limit) {
+    @Override
+    default List<Reference> references(ChunkId chunk, int limit) {
         String order = " ORDER BY upload_id LIMIT ?";
         List<Reference> found = new ArrayList<>(
-                sql.list(COLUMNS + LIVE + "chunk_id = ?" + order, ReferenceTable::fromRow, chunk, limit));
+                sql().list(COLUMNS + LIVE + "chunk_id = ?" + order, ReferenceTable::fromRow, chunk, limit));
         if (found.size() < limit) {
-            found.addAll(sql.list(
-                    SELECT + "WHERE chunk_id = ? AND state = 'DROPPED'" + order,
-                    ReferenceTable::fromRow,
-                    chunk,
-                    limit - found.size()));
+            found.addAll(sql().list(
+                            SELECT + "WHERE chunk_id = ? AND state = 'DROPPED'" + order,
+                            ReferenceTable::fromRow,
+                            chunk,
+                            limit - found.size()));
         }
         return found;
     }
 
-    Optional<Reference> of(ChunkId chunk, VersionId upload) {
-        return sql.first(SELECT + "WHERE chunk_id = ? AND upload_id = ?", ReferenceTable::fromRow, chunk, upload);
+    @Override
+    default Optional<Reference> reference(ChunkId chunk, VersionId upload) {
+        return sql().first(SELECT + "WHERE chunk_id = ? AND upload_id = ?", ReferenceTable::fromRow, chunk, upload);
     }
 
-    List<Pin> pins(ChunkId chunk) {
-        return sql.list(
-                "SELECT upload_id, bucket, key FROM " + LIVE + "chunk_id = ? ORDER BY upload_id",
-                row -> new Pin(row.version(1), row.text(2), row.text(3)),
-                chunk);
+    @Override
+    default List<Pin> pins(ChunkId chunk) {
+        String query = "SELECT upload_id, bucket, key FROM " + LIVE + "chunk_id = ? ORDER BY upload_id";
+        return sql().list(query, row -> new Pin(row.version(1), row.text(2), row.text(3)), chunk);
     }
 
-    List<Reference> after(@Nullable Reference cursor, int limit) {
-        String order = "ORDER BY chunk_id, upload_id LIMIT ?";
-        return cursor == null
-                ? sql.list(SELECT + order, ReferenceTable::fromRow, limit)
-                : sql.list(
-                        SELECT + "WHERE (chunk_id, upload_id) > (?, ?) " + order,
-                        ReferenceTable::fromRow,
-                        cursor.chunk(),
-                        cursor.pin().upload(),
-                        limit);
+    @Override
+    default List<Reference> referencesAfter(@Nullable Reference cursor, int limit) {
+        String query = SELECT + "WHERE (chunk_id, upload_id) > (?, ?) ORDER BY chunk_id, upload_id LIMIT ?";
+        Object chunk = cursor == null ? new byte[0] : cursor.chunk();
+        Object upload = cursor == null ? new byte[0] : cursor.pin().upload();
+        return sql().list(query, ReferenceTable::fromRow, chunk, upload, limit);
     }
 
     /** Groups only the oldest references. An upload may have a million chunks, and one row of it is enough. */
-    List<Pin> uploadsIn(State state, long untilMillis, int limit) {
-        return sql.list(
-                "SELECT upload_id, bucket, key FROM (SELECT upload_id, bucket, key, since FROM chunk_refs"
-                        + " WHERE state = ? AND since <= ? ORDER BY since LIMIT ?)"
-                        + " GROUP BY upload_id ORDER BY min(since) LIMIT ?",
-                row -> new Pin(row.version(1), row.text(2), row.text(3)),
-                state,
-                untilMillis,
-                limit * 10,
-                limit);
+    @Override
+    default List<Pin> uploadsIn(State state, long untilMillis, int limit) {
+        String query = "SELECT upload_id, bucket, key FROM (SELECT upload_id, bucket, key, since FROM chunk_refs"
+                + " WHERE state = ? AND since <= ? ORDER BY since LIMIT ?)"
+                + " GROUP BY upload_id ORDER BY min(since) LIMIT ?";
+        return sql().list(
+                        query,
+                        row -> new Pin(row.version(1), row.text(2), row.text(3)),
+                        state,
+                        untilMillis,
+                        limit * 10,
+                        limit);
     }
 
-    boolean has(VersionId upload, State state) {
-        return sql.number("SELECT EXISTS(SELECT 1 FROM chunk_refs WHERE upload_id = ? AND state = ?)", upload, state)
+    @Override
+    default boolean hasReference(VersionId upload, State state) {
+        return sql().number("SELECT EXISTS(SELECT 1 FROM chunk_refs WHERE upload_id = ? AND state = ?)", upload, state)
                 == 1;
     }
 
-    void pin(ChunkId chunk, Pin pin, long nowMillis) {
-        put(new Reference(chunk, pin, State.INTENT, nowMillis));
+    @Override
+    default boolean pin(ChunkId chunk, Pin pin) {
+        add(chunk, pin, State.INTENT);
+        return isLive(chunk);
     }
 
-    void copy(Reference reference, long nowMillis) {
-        boolean isNew = put(new Reference(reference.chunk(), reference.pin(), reference.state(), nowMillis));
+    @Override
+    default void copyReference(Reference reference) {
+        boolean isNew = add(reference.chunk(), reference.pin(), reference.state());
         if (!isNew && reference.state() == State.REF) {
-            sql.update(
-                    "UPDATE chunk_refs SET state = 'REF', since = ?"
-                            + " WHERE chunk_id = ? AND upload_id = ? AND state = 'INTENT'",
-                    nowMillis,
-                    reference.chunk(),
-                    reference.pin().upload());
+            String statement = "UPDATE chunk_refs SET state = 'REF', since = ?"
+                    + " WHERE chunk_id = ? AND upload_id = ? AND state = 'INTENT'";
+            sql().update(
+                            statement,
+                            nowMillis(),
+                            reference.chunk(),
+                            reference.pin().upload());
         }
     }
 
     /**
      * Reads no other reference. Content that many keys share has a million of them, and every other change waits for this one.
      */
-    private boolean put(Reference reference) {
-        boolean isNew = sql.update(
-                        PUT,
-                        reference.chunk(),
-                        reference.pin().upload(),
-                        reference.pin().bucket(),
-                        reference.pin().key(),
-                        reference.state(),
-                        reference.sinceMillis())
-                == 1;
-        if (isNew && reference.isLive()) {
-            digests.referenced(reference.chunk(), reference.pin().upload());
-            sql.update(
-                    "UPDATE chunks SET unreferenced_since = 0 WHERE id = ? AND unreferenced_since > 0",
-                    reference.chunk());
+    private boolean add(ChunkId chunk, Pin pin, State state) {
+        boolean isNew = sql().update(PUT, chunk, pin.upload(), pin.bucket(), pin.key(), state, nowMillis()) == 1;
+        if (isNew && state != State.DROPPED) {
+            tables().digests().referenced(chunk, pin.upload());
+            sql().update("UPDATE chunks SET unreferenced_since = 0 WHERE id = ? AND unreferenced_since > 0", chunk);
         }
         return isNew;
     }
 
-    Optional<ChunkId> confirm(VersionId upload, @Nullable ChunkId after, int limit, long nowMillis) {
-        byte[] from = after == null ? new byte[0] : after.bytes();
+    @Override
+    default Optional<ChunkId> confirm(VersionId upload, @Nullable ChunkId after, int limit) {
+
         List<ChunkId> chunks = Stream.of(State.INTENT, State.REF)
-                .flatMap(state -> in(state, upload, from, limit).stream())
+                .flatMap(state -> in(state, upload, ChunkTable.above(after), limit).stream())
                 .sorted()
                 .limit(limit)
                 .toList();
-        chunks.forEach(chunk -> change(chunk, upload, State.REF, nowMillis));
+        chunks.forEach(chunk -> change(chunk, upload, State.REF));
         return chunks.size() < limit ? Optional.empty() : Optional.of(chunks.get(limit - 1));
     }
 
-    List<ChunkId> release(VersionId upload, int limit, long nowMillis) {
+    @Override
+    default List<ChunkId> release(VersionId upload, int limit) {
         List<ChunkId> chunks = new ArrayList<>(in(State.REF, upload, new byte[0], limit));
         chunks.addAll(in(State.INTENT, upload, new byte[0], limit - chunks.size()));
         for (ChunkId chunk : chunks) {
-            change(chunk, upload, State.DROPPED, nowMillis);
-            digests.released(chunk, upload);
-            updateUnreferencedSince(chunk, nowMillis);
+            change(chunk, upload, State.DROPPED);
+            tables().digests().released(chunk, upload);
+            noteIfUnreferenced(chunk);
         }
         return chunks;
     }
 
     /** Chunks of the upload's references in this state, by id. The index has them in this order. */
     private List<ChunkId> in(State state, VersionId upload, byte[] after, int limit) {
-        return sql.list(
-                "SELECT chunk_id FROM chunk_refs INDEXED BY chunk_refs_by_upload"
-                        + " WHERE upload_id = ? AND state = ? AND chunk_id > ? ORDER BY chunk_id LIMIT ?",
-                row -> row.chunk(1),
-                upload,
-                state,
-                after,
-                limit);
+        String query = "SELECT chunk_id FROM chunk_refs INDEXED BY chunk_refs_by_upload"
+                + " WHERE upload_id = ? AND state = ? AND chunk_id > ? ORDER BY chunk_id LIMIT ?";
+        return sql().list(query, row -> row.chunk(1), upload, state, after, limit);
     }
 
-    private void change(ChunkId chunk, VersionId upload, State state, long nowMillis) {
-        sql.update(
-                "UPDATE chunk_refs SET state = ?, since = ? WHERE chunk_id = ? AND upload_id = ?",
-                state,
-                nowMillis,
-                chunk,
-                upload);
+    private void change(ChunkId chunk, VersionId upload, State state) {
+        String statement = "UPDATE chunk_refs SET state = ?, since = ? WHERE chunk_id = ? AND upload_id = ?";
+        sql().update(statement, state, nowMillis(), chunk, upload);
     }
 
-    int remove(ChunkId chunk, int limit, long nowMillis) {
-        List<Reference> references = of(chunk, limit);
+    @Override
+    default int removeReferences(ChunkId chunk, int limit) {
+        List<Reference> references = references(chunk, limit);
         for (Reference reference : references) {
             VersionId upload = reference.pin().upload();
             if (reference.isLive()) {
-                digests.released(chunk, upload);
+                tables().digests().released(chunk, upload);
             }
-            sql.update("DELETE FROM chunk_refs WHERE chunk_id = ? AND upload_id = ?", chunk, upload);
+            sql().update("DELETE FROM chunk_refs WHERE chunk_id = ? AND upload_id = ?", chunk, upload);
         }
-        updateUnreferencedSince(chunk, nowMillis);
+        noteIfUnreferenced(chunk);
         return references.size();
     }
 
     /** Notes the time if the chunk has just lost its last live reference. */
-    private void updateUnreferencedSince(ChunkId chunk, long nowMillis) {
-        sql.update(
-                "UPDATE chunks SET unreferenced_since = ? WHERE id = ?" + ChunkTable.HAS_NO_REFERENCE,
-                Math.max(1, nowMillis),
-                chunk);
+    private void noteIfUnreferenced(ChunkId chunk) {
+        String statement = "UPDATE chunks SET unreferenced_since = ? WHERE id = ?" + ChunkTable.HAS_NO_REFERENCE;
+        sql().update(statement, Math.max(1, nowMillis()), chunk);
     }
 
-    int removeDropped(long untilMillis, int limit) {
-        return sql.update(
+    @Override
+    default int removeDroppedReferences(long untilMillis, int limit) {
+        String statement =
                 "DELETE FROM chunk_refs WHERE (chunk_id, upload_id) IN (SELECT chunk_id, upload_id FROM chunk_refs"
-                        + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?)",
-                untilMillis,
-                limit);
+                        + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?)";
+        return sql().update(statement, untilMillis, limit);
     }
 
     static Reference fromRow(SqlRow row) throws SQLException {

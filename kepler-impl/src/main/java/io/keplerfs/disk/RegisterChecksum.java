@@ -3,7 +3,7 @@ package io.keplerfs.disk;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
@@ -37,10 +37,10 @@ final class RegisterChecksum {
     }
 
     /** The highest time of a ballot that the row has promised or accepted. Empty if that is damaged too. */
-    static OptionalLong highestTime(byte[] checksum) {
+    static Optional<Long> highestTime(byte[] checksum) {
         return checksum.length == BYTES && ByteBuffer.wrap(checksum).getInt(Long.BYTES) == crc(checksum, 0, Long.BYTES)
-                ? OptionalLong.of(ByteBuffer.wrap(checksum).getLong())
-                : OptionalLong.empty();
+                ? Optional.of(ByteBuffer.wrap(checksum).getLong())
+                : Optional.empty();
     }
 
     private static int ofRow(RegisterRow row) {

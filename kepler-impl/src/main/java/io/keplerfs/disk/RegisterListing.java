@@ -1,5 +1,7 @@
 package io.keplerfs.disk;
 
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Bytes;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
@@ -123,30 +125,14 @@ final class RegisterListing {
         boolean fromPrefix = after == null || RegisterKey.compareKeys(after, prefix) < 0;
         String begin = fromPrefix ? prefix : String.valueOf(after);
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
-        byte[] end = aboveEveryKeyWith(utf8);
-        byte[] shards = map(range.shards());
+        byte[] aboveAll = Bytes.concat(utf8, new byte[] {(byte) 0xff});
+        List<Object> values = Lists.newArrayList(range.bucket(), begin, aboveAll, map(range.shards()), range.limit());
         byte[] delimiter = range.fold().delimiter().getBytes(StandardCharsets.UTF_8);
         if (delimiter.length == 0) {
-            String query = fromPrefix ? LIST_FROM : LIST_ABOVE;
-            return sql.list(query, shown, range.bucket(), begin, end, shards, range.limit());
+            return sql.list(fromPrefix ? LIST_FROM : LIST_ABOVE, shown, values.toArray());
         }
-        return sql.list(
-                fromPrefix ? FOLDED_FROM : FOLDED_ABOVE,
-                shown,
-                range.bucket(),
-                begin,
-                end,
-                shards,
-                range.limit(),
-                utf8.length + 1,
-                delimiter,
-                delimiter.length);
-    }
-
-    private static byte[] aboveEveryKeyWith(byte[] prefix) {
-        byte[] end = Arrays.copyOf(prefix, prefix.length + 1);
-        end[prefix.length] = (byte) 0xff;
-        return end;
+        Collections.addAll(values, utf8.length + 1, delimiter, delimiter.length);
+        return sql.list(fromPrefix ? FOLDED_FROM : FOLDED_ABOVE, shown, values.toArray());
     }
 
     private static byte[] map(Collection<Integer> shards) {

@@ -1,11 +1,11 @@
 package io.keplerfs.disk;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -64,11 +64,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     private static final byte[] NONE = new byte[0];
 
     /** A register and the place of its value in the log. */
-    record Stored(RegisterRow row, LogSpan span, boolean exists) {
-        static Stored absent(RegisterKey key) {
-            return new Stored(RegisterRow.untouched(key), LogSpan.NONE, false);
-        }
-    }
+    record Stored(RegisterRow row, LogSpan span, boolean exists) {}
 
     /**
      * The state of a row.
@@ -80,7 +76,8 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     record Check(RegisterKey key, boolean isSound, boolean isUnlogged, Optional<RegisterRow> replacement) {}
 
     Stored find(RegisterKey key) {
-        return byKey(key, row -> stored(key, row)).orElseGet(() -> Stored.absent(key));
+        return byKey(key, row -> stored(key, row))
+                .orElseGet(() -> new Stored(RegisterRow.untouched(key), LogSpan.NONE, false));
     }
 
     /** Like {@link #find}, for transactions. */
@@ -101,14 +98,12 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
 
     /** Runs a statement whose first three values are the key. Every change of a row goes through here. */
     private void change(String statement, RegisterKey key, Object... others) {
-        Object[] all = Arrays.copyOf(new Object[] {key.bucket(), key.shard(), key.key()}, 3 + others.length);
-        System.arraycopy(others, 0, all, 3, others.length);
         recent.remove(key);
-        sql.update(statement, all);
+        sql.update(statement, Lists.asList(key, others).toArray());
     }
 
     private <T> Optional<T> byKey(RegisterKey key, SqlConnection.RowMapper<T> mapper) {
-        return sql.first(SELECT + THIS_KEY, mapper, key.bucket(), key.shard(), key.key());
+        return sql.first(SELECT + THIS_KEY, mapper, key);
     }
 
     List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {
@@ -121,7 +116,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
 
     private <T> List<T> page(String query, SqlConnection.RowMapper<T> mapper, @Nullable RegisterKey cursor, int limit) {
         RegisterKey above = cursor == null ? new RegisterKey("", -1, "") : cursor;
-        return sql.list(query, mapper, above.bucket(), above.shard(), above.key(), limit);
+        return sql.list(query, mapper, above, limit);
     }
 
     boolean isEmpty() {
@@ -136,7 +131,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         } else if (before.exists()
                 && row.listedBytes() == old.listedBytes()
                 && Arrays.equals(row.memory(), old.memory())) {
-            change(PROMISE, row.key(), row.promised().time(), row.promised().node(), RegisterChecksum.of(row));
+            change(PROMISE, row.key(), row.promised(), RegisterChecksum.of(row));
             remember(new Stored(row, before.span(), true));
         } else {
             write(row, before.span(), before);
@@ -156,8 +151,8 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         DigestCell cell = DigestCell.of(key);
         int counted = DigestCell.counts(row) ? cell.index() : NOWHERE;
         digests.registerChanged(cell, key, before.row().accepted(), row.accepted());
-        List<Object> columns =
-                columns(row, span.isNone() || row.value().length <= MAX_VALUE_IN_ROW ? row.value() : NONE);
+        byte[] inRow = span.isNone() || row.value().length <= MAX_VALUE_IN_ROW ? row.value() : NONE;
+        List<Object> columns = Lists.newArrayList(row.promised(), row.accepted(), inRow, row.memory());
         Collections.addAll(columns, row.listedBytes(), RegisterChecksum.of(row), span.position(), span.bytes());
         columns.add(RegisterListing.column(row));
         if (!before.exists()) {
@@ -169,20 +164,10 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         }
     }
 
-    /** The values for {@link #OF_EVERY_SCHEMA}, without the key. */
-    private static List<Object> columns(RegisterRow row, byte[] value) {
-        List<Object> columns = new ArrayList<>(2 * VALUE);
-
-        Collections.addAll(columns, row.promised().time(), row.promised().node());
-        Collections.addAll(columns, row.accepted().time(), row.accepted().node(), value, row.memory());
-        return columns;
-    }
-
     /** Appends the value to the log once more, if the row still points to this place. */
     void move(LogEntry.Accepted value, LogSpan from) {
         RegisterKey key = value.key();
-        if (sql.number("SELECT log_position FROM files" + THIS_KEY, key.bucket(), key.shard(), key.key())
-                == from.position()) {
+        if (sql.number("SELECT log_position FROM files" + THIS_KEY, key) == from.position()) {
             long to = values.append(value, from).position();
             change("UPDATE files SET log_position = ?4" + THIS_KEY, key, to);
         }
@@ -212,10 +197,10 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     void setAside(RegisterKey key) {
         Stored stored = findRecent(key);
         if (stored.exists()) {
-            change(
-                    "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                    key,
-                    columns(stored.row(), stored.row().value()).toArray());
+            RegisterRow row = stored.row();
+            String put =
+                    "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)";
+            sql.update(put, key, row.promised(), row.accepted(), row.value(), row.memory());
             remove(key);
         }
     }
@@ -231,10 +216,9 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
             LogSpan span = stored(key, row).span();
             return new Check(key, true, row.bytes(VALUE).length > 0 && !values.isWhole(span), Optional.empty());
         } catch (SQLException damaged) {
-            Optional<RegisterRow> replacement = RegisterChecksum.highestTime(row.bytes(CHECKSUM)).stream()
-                    .mapToObj(time ->
-                            new RegisterRow(key, new Ballot(time + 1, Ballot.ZERO.node()), Ballot.ZERO, NONE, NONE))
-                    .findAny();
+            Optional<RegisterRow> replacement = RegisterChecksum.highestTime(row.bytes(CHECKSUM))
+                    .map(time ->
+                            new RegisterRow(key, new Ballot(time + 1, Ballot.ZERO.node()), Ballot.ZERO, NONE, NONE));
             return new Check(key, false, false, replacement);
         }
     }

@@ -164,7 +164,7 @@ final class Schema {
             "DROP INDEX files_live",
             "CREATE INDEX files_live ON files(bucket, key, shard, live) WHERE live = 1");
 
-    /** Adds the sums by which owners compare their data. {@link DigestTable#fill} computes them. */
+    /** Adds the sums by which owners compare their data. {@link DigestTable} computes them. */
     private static final List<String> DIGESTS = List.of(
             "CREATE TABLE digests(id INTEGER PRIMARY KEY, root BLOB NOT NULL, cells BLOB NOT NULL)",
             "ALTER TABLE files ADD COLUMN cell INTEGER NOT NULL DEFAULT -1",
@@ -201,11 +201,14 @@ final class Schema {
     /** Adds a checksum to pending writes. The step also keeps out releases that cannot read the hash of inline content. */
     private static final List<String> PENDING_CHECKSUMS = List.of("ALTER TABLE intents ADD COLUMN checksum BLOB");
 
-    /** The owners of their chunks find the uploads that were in this table, by the age of their references. */
-    private static final List<String> NO_UPLOADS = List.of("DROP TABLE uploads");
-
-    /** Keeps number and size of the live chunks, so that a start need not count them. */
-    private static final List<String> CHUNK_TOTALS = List.of(
+    /**
+     * Lets rows point into the {@link CommitLog}. The start goes on to move the values, see {@link MetadataDatabase#UNCONVERTED}.
+     * From this step on, digests also count references whose bytes are missing.
+     */
+    private static final List<String> COMMIT_LOG = List.of(
+            // The owners of their chunks find these uploads by the age of their references.
+            "DROP TABLE uploads",
+            // A start need not count the live chunks.
             "CREATE TABLE chunk_totals(chunks INTEGER NOT NULL, bytes INTEGER NOT NULL)",
             "INSERT INTO chunk_totals SELECT count(*), coalesce(sum(size), 0) FROM chunks WHERE state = 'LIVE'",
             // INSERT OR REPLACE runs no trigger for the row that it replaces.
@@ -224,25 +227,15 @@ final class Schema {
             """
             CREATE TRIGGER chunk_removed AFTER DELETE ON chunks WHEN old.state = 'LIVE' BEGIN
               UPDATE chunk_totals SET chunks = chunks - 1, bytes = bytes - old.size;
-            END""");
-
-    /**
-     * Lets the collector find what is due in two indexes alone. From this step on, digests also count references whose bytes are
-     * missing.
-     */
-    private static final List<String> COLLECTION = List.of(
+            END""",
+            // The collector finds what is due in two indexes alone.
             "ALTER TABLE chunks ADD COLUMN trashed_at INTEGER NOT NULL DEFAULT 0",
             "CREATE INDEX chunks_trashed ON chunks(trashed_at) WHERE state = 'TRASH'",
             "DROP INDEX chunks_unreferenced",
             """
             CREATE INDEX chunks_unreferenced ON chunks(id, size, state, unreferenced_since)
-            WHERE unreferenced_since > 0 AND state <> 'TRASH'""");
-
-    /**
-     * Lets rows point into the {@link CommitLog}. Registers get a row id: new rows then share pages, and so do their entries in
-     * {@code files_cell}. The start goes on to move the values, see {@link MetadataDatabase#UNCONVERTED}.
-     */
-    private static final List<String> COMMIT_LOG = List.of(
+            WHERE unreferenced_since > 0 AND state <> 'TRASH'""",
+            // With a row id, new registers share pages, and so do their entries in files_cell.
             "DROP INDEX files_live",
             "DROP INDEX files_not_live",
             "DROP INDEX files_cell",
@@ -292,9 +285,6 @@ final class Schema {
             LIVE_REFERENCES,
             CHECKSUMS,
             PENDING_CHECKSUMS,
-            NO_UPLOADS,
-            CHUNK_TOTALS,
-            COLLECTION,
             COMMIT_LOG);
 
     private Schema() {}
@@ -303,12 +293,7 @@ final class Schema {
         return STEPS.size();
     }
 
-    /** Runs the missing steps in one transaction. */
-    static void bringUpToDate(SqlConnection sql) throws IOException, SQLException {
-        bringUpTo(STEPS.size(), sql);
-    }
-
-    /** Runs the missing steps up to a version, so that tests get the database of an earlier release. */
+    /** Runs the missing steps in one transaction. Tests stop early, to get the database of an earlier release. */
     static void bringUpTo(int wanted, SqlConnection sql) throws IOException, SQLException {
         int version = refuseNewer(sql);
         sql.run("BEGIN IMMEDIATE");
@@ -316,11 +301,13 @@ final class Schema {
             for (String statement : step) {
                 sql.run(statement);
             }
+            DigestTable digests = new DigestTable(sql);
             if (step.equals(DIGESTS)) {
-                new DigestTable(sql).fill();
-            } else if (step.equals(COLLECTION)) {
-                new DigestTable(sql).fillMissingBytes();
+                digests.countRegisters();
+            } else if (step.equals(COMMIT_LOG)) {
+                digests.recountAllReferences();
             }
+            digests.flush();
         }
         sql.run("PRAGMA user_version = " + Math.max(version, wanted));
         sql.run("COMMIT");

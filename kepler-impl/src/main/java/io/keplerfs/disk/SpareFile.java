@@ -49,12 +49,14 @@ record SpareFile(Path root, Disk disk, String name, long bytes) {
 
     /** Whether a write has failed for lack of space. The text of an error may be translated, so the free bytes count too. */
     boolean isFull(Exception failed) {
-        String why = String.valueOf(failed.getMessage());
         return failed instanceof SQLException sql
                 ? SqliteErrors.isFull(sql)
-                : why.contains("No space left on device")
-                        || why.contains("Disk quota exceeded")
-                        || disk.freeBytes(root) == 0;
+                : saysFull(failed) || disk.freeBytes(root) == 0;
+    }
+
+    static boolean saysFull(Exception failed) {
+        String why = String.valueOf(failed.getMessage());
+        return why.contains("No space left on device") || why.contains("Disk quota exceeded");
     }
 
     /** @return whether there is more room now */

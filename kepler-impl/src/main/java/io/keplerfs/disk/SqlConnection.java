@@ -1,5 +1,7 @@
 package io.keplerfs.disk;
 
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -9,16 +11,17 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.ProgressHandler;
-import org.sqlite.SQLiteConnection;
 
 /**
  * Runs statements on one SQLite connection and keeps them prepared. Used by one thread at a time. Values become columns as
@@ -30,6 +33,8 @@ import org.sqlite.SQLiteConnection;
  * bytes                    BLOB
  * ids of nodes, versions   BLOB, 16 bytes, big-endian
  * ids of chunks            BLOB, 32 bytes
+ * keys of registers        three columns: bucket, shard, key
+ * ballots                  two columns: time, node
  * </pre>
  *
  * <p>On the {@link WriteConnection}, {@link #update} puts each statement that changes a row into the commit log. A replay runs it
@@ -45,10 +50,19 @@ final class SqlConnection implements AutoCloseable {
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
     private @Nullable SQLException failure;
     private @Nullable LogBatch batch;
-    private long stepsLeft = Long.MAX_VALUE;
+    private long changes;
+    private long steps;
+    private LongPredicate stop = steps -> false;
 
-    SqlConnection(Connection connection) {
+    SqlConnection(Connection connection) throws SQLException {
         this.connection = connection;
+        ProgressHandler.setHandler(connection, STEPS_PER_REPORT, new ProgressHandler() {
+            @Override
+            protected int progress() {
+                steps += STEPS_PER_REPORT;
+                return stop.test(steps) ? 1 : 0;
+            }
+        });
     }
 
     /** Makes a value of one row. */
@@ -88,31 +102,20 @@ final class SqlConnection implements AutoCloseable {
         }
     }
 
-    /** Makes this the connection of the writer: it logs its changes, and {@link #within} works. */
-    void logTo(LogBatch target) throws SQLException {
+    /** Makes this the connection of the writer, which logs its changes. */
+    void logTo(LogBatch target) {
         batch = target;
-        ProgressHandler.setHandler(connection, STEPS_PER_REPORT, new ProgressHandler() {
-            @Override
-            protected int progress() {
-                stepsLeft -= STEPS_PER_REPORT;
-                return stepsLeft < 0 ? 1 : 0;
-            }
-        });
     }
 
-    @FunctionalInterface
-    interface Work<T> {
-        T run() throws SQLException;
+    /** Interrupts statements when the condition holds for the steps since this call. An interrupted query leaves the transaction open. */
+    void stopWhen(LongPredicate condition) {
+        steps = 0;
+        stop = condition;
     }
 
-    /** Interrupts the queries when they have taken so many steps together. The open transaction goes on. */
-    <T> T within(long steps, Work<T> queries) throws SQLException {
-        stepsLeft = steps;
-        try {
-            return queries.run();
-        } finally {
-            stepsLeft = Long.MAX_VALUE;
-        }
+    /** Grows before each change of a row or of the log, also before one that fails. */
+    long changes() {
+        return changes;
     }
 
     Optional<LogBatch> batch() {
@@ -121,6 +124,7 @@ final class SqlConnection implements AutoCloseable {
 
     /** Adds an entry to the commit log, if this connection has one. */
     LogSpan log(LogEntry entry) {
+        changes++;
         return batch == null ? LogSpan.NONE : batch.add(entry);
     }
 
@@ -136,6 +140,7 @@ final class SqlConnection implements AutoCloseable {
 
     /** For changes that follow from what the log has already. The values are numbers, strings and byte arrays. */
     int updateUnlogged(String statement, List<Object> columns) {
+        changes++;
         try {
             return bind(statement, columns).executeUpdate();
         } catch (SQLException failed) {
@@ -171,17 +176,18 @@ final class SqlConnection implements AutoCloseable {
         return first(query, row -> row.int64(1), values).orElse(0L);
     }
 
-    /** Throws and forgets the last failure, even if the caller caught it. Until it is forgotten every statement fails. */
+    /** The first column of the first row, empty if there is none. */
+    String text(String query) {
+        return first(query, row -> row.text(1)).orElse("");
+    }
+
+    /** Throws and forgets the last failure, even if the caller caught it. Until then every statement of the writer fails. */
     void throwFailure() throws SQLException {
         SQLException failed = failure;
         failure = null;
         if (failed != null) {
             throw failed;
         }
-    }
-
-    void forgetFailure() {
-        failure = null;
     }
 
     private MetadataException remember(String statement, SQLException failed) {
@@ -215,7 +221,7 @@ final class SqlConnection implements AutoCloseable {
     }
 
     private PreparedStatement bind(String statement, List<Object> columns) throws SQLException {
-        if (failure != null) {
+        if (failure != null && batch != null) {
             // SQLite may have ended the transaction. This statement would then be committed by itself.
             throw failure;
         }
@@ -234,9 +240,15 @@ final class SqlConnection implements AutoCloseable {
     }
 
     private static List<Object> columns(Object... values) {
-        List<Object> columns = new ArrayList<>(values.length);
+        List<Object> columns = new ArrayList<>(values.length + 4);
         for (Object value : values) {
-            columns.add(column(value));
+            if (value instanceof RegisterKey key) {
+                Collections.addAll(columns, key.bucket(), key.shard(), key.key());
+            } else if (value instanceof Ballot ballot) {
+                Collections.addAll(columns, ballot.time(), column(ballot.node()));
+            } else {
+                columns.add(column(value));
+            }
         }
         return columns;
     }
@@ -261,15 +273,6 @@ final class SqlConnection implements AutoCloseable {
                 .putLong(id.getMostSignificantBits())
                 .putLong(id.getLeastSignificantBits())
                 .array();
-    }
-
-    /** Makes the running statement fail soon. Thread-safe, as long as no thread closes the connection. */
-    void interrupt() {
-        try {
-            connection.unwrap(SQLiteConnection.class).getDatabase().interrupt();
-        } catch (SQLException closed) {
-            log.debug("interrupting", closed);
-        }
     }
 
     @Override

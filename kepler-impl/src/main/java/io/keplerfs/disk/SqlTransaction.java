@@ -1,64 +1,102 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.AcceptedBallot;
+import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
-import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.PendingWriteRow;
-import io.keplerfs.spi.Pin;
-import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
-import io.keplerfs.spi.Store;
-import io.keplerfs.values.ChunkId;
-import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one caller's transaction inside the open transaction of the {@link WriteConnection}. */
-final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
+/**
+ * What the function of one transaction or query works with. It notes whether the function may have seen a change that is not
+ * durable yet. Valid until the function returns.
+ */
+final class SqlTransaction implements ChunkTable, ReferenceTable, QueueTable, PeerTable {
+    private final Tables tables;
 
-    private final long nowMillis;
-    private boolean hasWritten;
+    /** Empty for a query, which must change nothing. */
+    private final OptionalLong nowMillis;
 
-    SqlTransaction(Tables tables, long nowMillis, Set<Object> unsynced) {
-        super(tables, unsynced);
+    /** Keys of registers and names of settings with changes that may not be durable yet. */
+    private final Set<Object> unsynced;
+
+    private boolean mayHaveSeenUnsynced;
+    private boolean acceptsUnsynced;
+    private boolean ended;
+
+    SqlTransaction(Tables tables, OptionalLong nowMillis, Set<Object> unsynced) {
+        this.tables = tables;
         this.nowMillis = nowMillis;
+        this.unsynced = unsynced;
+    }
+
+    /**
+     * @param stop see {@link SqlConnection#stopWhen}
+     * @throws SQLException if a statement has failed, even if the function caught that
+     */
+    <T> T run(Function<SqlTransaction, T> function, LongPredicate stop) throws SQLException {
+        tables.sql().stopWhen(stop);
+        try {
+            return function.apply(this);
+        } finally {
+            ended = true;
+            tables.sql().stopWhen(steps -> false);
+            tables.sql().throwFailure();
+        }
     }
 
     @Override
-    public RegisterRow register(RegisterKey key) {
-        return tables().registers().findRecent(key).row();
+    public long nowMillis() {
+        return nowMillis.orElseThrow();
     }
 
-    /** The tables for a change. */
-    Tables writable() {
-        hasWritten = true;
-        return tables();
+    @Override
+    public Tables tables() {
+        return tables(true);
     }
 
-    /** The tables for a change of this register, of its pending writes, or of this setting. */
-    private Tables writable(Object key) {
-        Tables tables = writable();
-        unsynced.add(key);
+    /** All access to tables goes through here, because the connection soon serves another caller. */
+    private Tables tables(boolean mayBeUnsynced) {
+        if (ended) {
+            throw new IllegalStateException("a snapshot is valid only inside the function it was given to");
+        }
+        mayHaveSeenUnsynced |= mayBeUnsynced;
         return tables;
     }
 
-    boolean hasWritten() {
-        return hasWritten;
+    /** The tables for a change of this register, of its pending writes, or of this setting. */
+    private Tables changing(Object key) {
+        Tables checked = tables();
+        unsynced.add(key);
+        return checked;
     }
 
-    @Override
-    public void putRegister(RegisterRow row) {
-        writable(row.key()).registers().put(row);
+    /** For a query whose answer need not wait for the group that is being synced. */
+    SqlTransaction acceptUnsynced() {
+        acceptsUnsynced = true;
+        return this;
+    }
+
+    boolean mustAwaitSync() {
+        return mayHaveSeenUnsynced && !acceptsUnsynced;
     }
 
     /** See {@link Store#replaceDamaged}. */
     boolean replaceDamaged(RegisterRow row) {
-        boolean damaged = writable().registers().removeDamaged(row.key());
+        boolean damaged = tables().registers().removeDamaged(row.key());
         if (damaged) {
             putRegister(row);
             recountDigests(DigestCell.of(row.key()));
@@ -72,88 +110,98 @@ final class SqlTransaction extends SqlSnapshot implements Store.Transaction {
     }
 
     @Override
-    public void removeRegister(RegisterKey key) {
-        writable(key).registers().remove(key);
+    public RegisterRow register(RegisterKey key) {
+        RegisterTable registers = tables(unsynced.contains(key)).registers();
+        return (nowMillis.isPresent() ? registers.findRecent(key) : registers.find(key)).row();
     }
 
     @Override
-    public boolean pin(ChunkId chunk, Pin pin) {
-        writable().references().pin(chunk, pin, nowMillis);
-        return chunk(chunk).filter(row -> row.state() == ChunkRow.State.LIVE).isPresent();
+    public List<RegisterRow> registers(RegisterRange range) {
+        return RegisterListing.of(tables().registers(), range);
+    }
+
+    @Override
+    public List<RegisterRow> registersAfter(@Nullable RegisterKey cursor, int limit) {
+        return tables().registers().after(cursor, limit);
+    }
+
+    @Override
+    public List<RegisterRow> tombstonesAfter(@Nullable RegisterKey cursor, int limit) {
+        return tables().registers().notLiveAfter(cursor, limit);
+    }
+
+    @Override
+    public boolean hasNoRegisters() {
+        return tables().registers().isEmpty();
+    }
+
+    @Override
+    public void putRegister(RegisterRow row) {
+        changing(row.key()).registers().put(row);
+    }
+
+    @Override
+    public void removeRegister(RegisterKey key) {
+        changing(key).registers().remove(key);
     }
 
     @Override
     public void setAsideRegister(RegisterKey key) {
-        writable(key).registers().setAside(key);
+        changing(key).registers().setAside(key);
     }
 
     @Override
-    public void copyReference(Reference reference) {
-        writable().references().copy(reference, nowMillis);
+    public List<PendingWriteRow> pendingWrites(RegisterKey key) {
+        return tables(unsynced.contains(key)).pendingWrites().of(key);
     }
 
     @Override
-    public Optional<ChunkId> confirm(VersionId upload, @Nullable ChunkId after, int limit) {
-        return writable().references().confirm(upload, after, limit, nowMillis);
-    }
-
-    @Override
-    public List<ChunkId> release(VersionId upload, int limit) {
-        return writable().references().release(upload, limit, nowMillis);
-    }
-
-    @Override
-    public int removeReferences(ChunkId chunk, int limit) {
-        return writable().references().remove(chunk, limit, nowMillis);
-    }
-
-    @Override
-    public int removeDroppedReferences(long untilMillis, int limit) {
-        return writable().references().removeDropped(untilMillis, limit);
-    }
-
-    @Override
-    public void enqueue(QueueRow task) {
-        writable().queue().put(task);
-    }
-
-    @Override
-    public void dequeue(String kind, byte[] id, NodeId target) {
-        writable().queue().remove(kind, id, target);
-    }
-
-    @Override
-    public int dequeueAllBut(Set<NodeId> targets, int limit) {
-        return writable().queue().removeAllBut(targets, limit);
-    }
-
-    @Override
-    public void makeAllDue(long nowMillis) {
-        writable().queue().makeAllDue(nowMillis);
+    public List<PendingWriteRow> pendingWrites(@Nullable String bucket) {
+        return tables().pendingWrites().all(bucket);
     }
 
     @Override
     public void putPendingWrite(PendingWriteRow write) {
-        writable(write.key()).pendingWrites().put(write);
+        changing(write.key()).pendingWrites().put(write);
     }
 
     @Override
     public void removePendingWrite(RegisterKey key, VersionId id) {
-        writable(key).pendingWrites().remove(key, id);
+        changing(key).pendingWrites().remove(key, id);
     }
 
     @Override
-    public void putPeer(MemberInfo peer) {
-        writable().peers().put(peer, nowMillis);
+    public SortedMap<Integer, Digest> digests(DigestKind kind, int fromPartition, int toPartition) {
+        return tables().digests().roots(kind, fromPartition, toPartition);
+    }
+
+    @Override
+    public List<Digest> digestCells(DigestKind kind, int partition) {
+        return tables().digests().cells(kind, partition);
+    }
+
+    @Override
+    public List<AcceptedBallot> registersIn(DigestCell cell) {
+        return tables().digests().registers(cell);
+    }
+
+    @Override
+    public List<Reference> referencesIn(DigestCell cell, @Nullable Reference cursor, int limit) {
+        return tables().digests().references(cell, cursor, limit);
     }
 
     @Override
     public boolean recountDigests(DigestCell cell) {
-        return writable().digests().recount(cell);
+        return tables().digests().recount(cell);
+    }
+
+    @Override
+    public Optional<byte[]> setting(String name) {
+        return tables(unsynced.contains(name)).settings().find(name);
     }
 
     @Override
     public void putSetting(String name, byte[] value) {
-        writable(name).settings().put(name, value);
+        changing(name).settings().put(name, value);
     }
 }

@@ -1,8 +1,6 @@
 package io.keplerfs.disk;
 
 import java.sql.SQLException;
-import java.util.EnumSet;
-import java.util.Set;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -11,23 +9,18 @@ final class SqliteErrors {
     /** The low byte of an extended result code is its primary code. */
     private static final int PRIMARY = 0xff;
 
-    private static final Set<SQLiteErrorCode> DOUBTFUL = EnumSet.of(
-            SQLiteErrorCode.SQLITE_IOERR,
-            SQLiteErrorCode.SQLITE_CORRUPT,
-            SQLiteErrorCode.SQLITE_NOTADB,
-            SQLiteErrorCode.SQLITE_CANTOPEN,
-            SQLiteErrorCode.SQLITE_READONLY);
-
     private SqliteErrors() {}
 
-    static boolean isInterrupt(SQLException failed) {
-        return failed instanceof SQLiteException error && error.getResultCode() == SQLiteErrorCode.SQLITE_INTERRUPT;
+    private static boolean is(SQLException failed, SQLiteErrorCode code) {
+        return failed instanceof SQLiteException error && (error.getResultCode().code & PRIMARY) == code.code;
     }
 
-    /** Whether the disk was full. */
+    static boolean isInterrupt(SQLException failed) {
+        return is(failed, SQLiteErrorCode.SQLITE_INTERRUPT);
+    }
+
     static boolean isFull(SQLException failed) {
-        return failed instanceof SQLiteException error
-                && (error.getResultCode().code & PRIMARY) == SQLiteErrorCode.SQLITE_FULL.code;
+        return is(failed, SQLiteErrorCode.SQLITE_FULL);
     }
 
     /**
@@ -35,8 +28,7 @@ final class SqliteErrors {
      * transaction goes on. {@link SqlRow} finds values of a wrong type or length, and SQLite those that break a constraint.
      */
     static boolean concernsOneRow(SQLException failed) {
-        return !(failed instanceof SQLiteException error)
-                || (error.getResultCode().code & PRIMARY) == SQLiteErrorCode.SQLITE_CONSTRAINT.code;
+        return !(failed instanceof SQLiteException) || is(failed, SQLiteErrorCode.SQLITE_CONSTRAINT);
     }
 
     /**
@@ -44,10 +36,10 @@ final class SqliteErrors {
      * their fsync failed. That is impossible with a full disk, because the frame that commits is written last.
      */
     static boolean leavesDoubt(SQLException failed) {
-        if (!(failed instanceof SQLiteException error)) {
-            return false;
-        }
-        int primary = error.getResultCode().code & PRIMARY;
-        return DOUBTFUL.stream().anyMatch(code -> code.code == primary);
+        return is(failed, SQLiteErrorCode.SQLITE_IOERR)
+                || is(failed, SQLiteErrorCode.SQLITE_CORRUPT)
+                || is(failed, SQLiteErrorCode.SQLITE_NOTADB)
+                || is(failed, SQLiteErrorCode.SQLITE_CANTOPEN)
+                || is(failed, SQLiteErrorCode.SQLITE_READONLY);
     }
 }

@@ -1,46 +1,30 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.wire.WireWriter;
+import com.google.common.primitives.Longs;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 
-/** All tables, as one connection sees them. */
+/** One connection, and the tables that keep something in memory or in the commit log. For the others see {@link SqlTable}. */
 record Tables(
         SqlConnection sql,
         RegisterTable registers,
-        ChunkTable chunks,
-        ReferenceTable references,
-        QueueTable queue,
-
         PendingWriteTable pendingWrites,
-        PeerTable peers,
         SettingTable settings,
         DigestTable digests,
         LoggedValues values) {
     static Tables over(SqlConnection sql, OpenSegments segments) {
         LoggedValues values = new LoggedValues(sql, segments);
         DigestTable digests = new DigestTable(sql);
-        return new Tables(
-                sql,
-                new RegisterTable(sql, digests, values, new HashMap<>()),
-                new ChunkTable(sql, digests),
-                new ReferenceTable(sql, digests),
-                new QueueTable(sql),
-                new PendingWriteTable(sql, values),
-                new PeerTable(sql),
-                new SettingTable(sql),
-                digests,
-                values);
+        RegisterTable registers = new RegisterTable(sql, digests, values, new HashMap<>());
+        return new Tables(sql, registers, new PendingWriteTable(sql, values), new SettingTable(sql), digests, values);
     }
 
     /** Commits the open transaction, which has all groups of the log before this position. */
     void commitAt(long position, Disk disk) throws SQLException {
         try {
             digests.flush();
-            sql.updateUnlogged(
-                    SettingTable.PUT,
-                    List.of(CommitLog.POSITION, new WireWriter().int64(position).toBytes()));
+            sql.updateUnlogged(SettingTable.PUT, List.of(CommitLog.POSITION, Longs.toByteArray(position)));
         } catch (MetadataException failed) {
             throw failed.sqlCause();
         }

@@ -47,13 +47,13 @@ final class Trash {
         for (ChunkId id : trashed(Long.MAX_VALUE)) {
             files.trash(id, wallMillis.getAsLong());
         }
-        for (ChunkId id : metadata.read(snapshot -> snapshot.tables().chunks().in(State.QUARANTINE))) {
+        for (ChunkId id : metadata.read(snapshot -> snapshot.chunksIn(State.QUARANTINE))) {
             if (files.isInPlace(id)) {
                 files.quarantine(id, "failed a check before the node was stopped", wallMillis.getAsLong());
             }
         }
         if (!trashed(0).isEmpty()) {
-            metadata.writeNow(transaction -> transaction.writable().chunks().dateOldTrash(wallMillis.getAsLong()));
+            metadata.writeNow(transaction -> transaction.dateOldTrash(wallMillis.getAsLong()));
         }
     }
 
@@ -69,7 +69,7 @@ final class Trash {
         }
         try {
             return metadata.writeNow(transaction -> (int) due.stream()
-                    .filter(id -> transaction.writable().chunks().removeTrashed(id, untilMillis))
+                    .filter(id -> transaction.removeTrashed(id, untilMillis))
                     .count());
         } catch (DiskFullException stillFull) {
             purgeByFileTime(untilMillis);
@@ -78,12 +78,12 @@ final class Trash {
     }
 
     private List<ChunkId> trashed(long untilMillis) throws IOException {
-        return metadata.read(snapshot -> snapshot.tables().chunks().trashed(untilMillis, BATCH));
+        return metadata.read(snapshot -> snapshot.trashed(untilMillis, BATCH));
     }
 
     /** The chunk may have been restored meanwhile. After a power cut its file may still be among the live ones. */
     private boolean delete(ChunkId id, long untilMillis) throws IOException {
-        boolean due = metadata.read(snapshot -> snapshot.tables().chunks().isTrashed(id, untilMillis));
+        boolean due = metadata.read(snapshot -> snapshot.isTrashed(id, untilMillis));
         if (due && !Files.deleteIfExists(directory.trash().resolve(id.toString()))) {
             files.discard(id);
         }

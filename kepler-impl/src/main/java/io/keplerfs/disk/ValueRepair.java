@@ -6,9 +6,7 @@ import io.keplerfs.spi.RegisterRow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +32,30 @@ record ValueRepair(Path root, MetadataDatabase metadata) {
         do {
             cursor = checkPage(cursor, damaged);
         } while (cursor != null);
-        restore(damaged);
+        restoreFastWrites();
+        if (!damaged.isEmpty()) {
+            restoreRegisters(damaged.keySet());
+        }
         return List.copyOf(damaged.values());
     }
 
     void restoreFastWrites() throws IOException {
-        restore(new HashMap<>());
+        List<PendingWriteTable.Stored> faulty =
+                metadata.read(snapshot -> snapshot.tables().pendingWrites().faulty());
+        Map<PendingWriteTable.Stored, PendingWriteRow> originals = new HashMap<>();
+        faulty.stream().filter(PendingWriteTable.Stored::isWhole).forEach(row -> originals.put(row, row.write()));
+        if (originals.size() < faulty.size()) {
+            readLog((entry, span) -> faulty.forEach(row -> {
+                if (entry instanceof LogEntry.Fast fast && !originals.containsKey(row) && row.isRowOf(fast.row())) {
+                    log.warn("restoring a damaged fast write of {} from the log; check the disk", fast.key());
+                    originals.put(row, fast.row());
+                }
+            }));
+        }
+        if (!originals.isEmpty()) {
+            metadata.change(
+                    transaction -> originals.forEach(transaction.tables().pendingWrites()::replace));
+        }
     }
 
     /** @return the next cursor, null at the end */
@@ -51,10 +67,8 @@ record ValueRepair(Path root, MetadataDatabase metadata) {
         List<RegisterTable.Check> unlogged =
                 page.stream().filter(RegisterTable.Check::isUnlogged).toList();
         if (!unlogged.isEmpty()) {
-            metadata.writeNow(transaction -> {
-                unlogged.forEach(row -> transaction.writable().registers().logAgain(row.key()));
-                return true;
-            });
+            metadata.change(transaction ->
+                    unlogged.forEach(row -> transaction.tables().registers().logAgain(row.key())));
         }
         // A damaged key would be a wrong cursor.
         return page.size() < PAGE_ROWS
@@ -65,51 +79,20 @@ record ValueRepair(Path root, MetadataDatabase metadata) {
                         .key();
     }
 
-    /** Removes the registers that it restores from the map. */
-    private void restore(Map<RegisterKey, RegisterRow> registers) throws IOException {
-        List<PendingWriteTable.Stored> writes =
-                metadata.read(snapshot -> snapshot.tables().pendingWrites().faulty());
-        Map<RegisterKey, LogEntry.Accepted> values = new HashMap<>();
-        Map<PendingWriteTable.Stored, PendingWriteRow> originals = new HashMap<>();
-        writes.stream().filter(PendingWriteTable.Stored::isWhole).forEach(row -> originals.put(row, row.write()));
-        if (!registers.isEmpty() || originals.size() < writes.size()) {
-            readLog((entry, span) -> {
-                if (entry instanceof LogEntry.Accepted accepted && registers.containsKey(accepted.key())) {
-                    values.put(accepted.key(), accepted);
-                } else if (entry instanceof LogEntry.Fast fast) {
-                    writes.stream()
-                            .filter(row -> !originals.containsKey(row) && row.isRowOf(fast.row()))
-                            .forEach(row -> {
-                                log.warn(
-                                        "restoring a damaged fast write of {} from the log; check the disk",
-                                        fast.key());
-                                originals.put(row, fast.row());
-                            });
-                }
-            });
-        }
-        replace(originals);
-        registers.keySet().removeAll(restored(values.values()));
-    }
-
-    private void replace(Map<PendingWriteTable.Stored, PendingWriteRow> originals) throws IOException {
-        if (!originals.isEmpty()) {
-            metadata.writeNow(transaction -> {
-                originals.forEach(transaction.writable().pendingWrites()::replace);
-                return true;
-            });
-        }
-    }
-
-    private Set<RegisterKey> restored(Collection<LogEntry.Accepted> values) throws IOException {
-        Set<RegisterKey> restored = new HashSet<>();
-        for (LogEntry.Accepted value : values) {
+    /** Removes the registers that it restores from the set. */
+    private void restoreRegisters(Set<RegisterKey> damaged) throws IOException {
+        Map<RegisterKey, LogEntry.Accepted> newest = new HashMap<>();
+        readLog((entry, span) -> {
+            if (entry instanceof LogEntry.Accepted value && damaged.contains(value.key())) {
+                newest.put(value.key(), value);
+            }
+        });
+        for (LogEntry.Accepted value : newest.values()) {
             if (metadata.writeNow(transaction -> transaction.restoreDamaged(value))) {
                 log.warn("restored the damaged row of register {} from the log; check the disk", value.key());
-                restored.add(value.key());
+                damaged.remove(value.key());
             }
         }
-        return restored;
     }
 
     /** Reads all of it, because the position in a damaged row may be wrong. */

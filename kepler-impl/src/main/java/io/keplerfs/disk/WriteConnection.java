@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
@@ -132,6 +133,8 @@ final class WriteConnection {
             boolean logged = false;
             try {
                 transactions.run();
+                // An interrupt would close the file of the log.
+                Thread.interrupted();
                 if (batch.size() > 0) {
                     commitLog.append(batch);
                     synced = durable;
@@ -166,11 +169,12 @@ final class WriteConnection {
      * @throws SQLException if a statement has failed, even if the function caught that
      */
     <T> T run(Function<SqlTransaction, T> function, long nowMillis) throws SQLException {
-        SqlTransaction transaction = new SqlTransaction(tables, nowMillis, unsynced);
+        SqlTransaction transaction = new SqlTransaction(tables, OptionalLong.of(nowMillis), unsynced);
+        long changes = sql.changes();
         int mark = batch.size();
         boolean kept = false;
         try {
-            T result = transaction.run(() -> function.apply(transaction));
+            T result = transaction.run(function, steps -> false);
             kept = true;
             return result;
         } catch (SQLException failed) {
@@ -178,7 +182,7 @@ final class WriteConnection {
             spoiled |= !SqliteErrors.concernsOneRow(failed);
             throw failed;
         } finally {
-            if (!kept && transaction.hasWritten()) {
+            if (!kept && sql.changes() != changes) {
                 batch.rewind(mark);
                 spoiled = true;
             }
@@ -231,19 +235,18 @@ final class WriteConnection {
      * @param brief whether to give the query up when it keeps the writer waiting
      * @return empty if no transaction is open, or if the query was given up
      */
-    <T> Optional<CompletableFuture<T>> query(Function<SqlSnapshot, T> function, boolean brief)
+    <T> Optional<CompletableFuture<T>> query(Function<SqlTransaction, T> function, boolean brief)
             throws IOException, SQLException {
         synchronized (lock) {
             failure.check();
             if (!isAhead()) {
                 return Optional.empty();
             }
-            SqlSnapshot snapshot = new SqlSnapshot(tables, unsynced);
+            SqlTransaction snapshot = new SqlTransaction(tables, OptionalLong.empty(), unsynced);
             try {
-                T result = sql.within(
-                        brief ? MAX_QUERY_STEPS : Long.MAX_VALUE, () -> snapshot.run(() -> function.apply(snapshot)));
+                T result = snapshot.run(function, steps -> brief && steps > MAX_QUERY_STEPS);
                 return Optional.of(
-                        snapshot.mayHaveSeenUnsynced()
+                        snapshot.mustAwaitSync()
                                 ? synced.thenApply(durable -> result)
                                 : CompletableFuture.completedFuture(result));
             } catch (SQLException failed) {

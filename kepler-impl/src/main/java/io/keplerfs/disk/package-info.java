@@ -11,10 +11,11 @@
  *                              → WriteConnection (the open transaction) → SqlTransaction → Tables → SqlConnection → LogBatch
  *                                                                       → CommitLog → Disk, SpareFile
  *                                                                       → LogReplay (at a start, and to undo) → LogFile
- *                              → ReadConnectionPool → SqlSnapshot → Tables → LoggedValues → OpenSegments
+ *                              → ReadConnectionPool → SqlTransaction → Tables → LoggedValues → OpenSegments
  *                              → Checkpointer (makes meta.db durable) → LogCleaner (returns the space of the log)
  *                              → ValueRepair (restores damaged rows, converts old ones) → LogFile, OldJournal
  *           → BackupWriter (copies of meta.db)
+ * tables:     SqlTransaction is ChunkTable, ReferenceTable, QueueTable and PeerTable. Tables has those with a state
  * all:        DataDirectory (paths, lock), FailureLatch (ends the store after an I/O error)
  * node stopped:  OfflineDirectory (reads what is left), DirectoryReset (makes a new member that keeps its chunks)
  * </pre>

@@ -9,8 +9,9 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.disk.OfflineDirectory;
-import io.keplerfs.disk.OfflineDirectory.FastWrite;
+import io.keplerfs.disk.OfflineDirectory.ValueId;
 import io.keplerfs.files.SalvagedVersionReader;
+import io.keplerfs.register.Summary;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
@@ -76,17 +77,16 @@ final class DirectorySalvage implements Salvage {
     }
 
     private void readAll() throws IOException {
-        Map<FastWrite, RegisterCopies> fastWrites = new HashMap<>();
+        Map<ValueId, RegisterCopies> fastWrites = new HashMap<>();
         Map<OfflineDirectory, Integer> registers = new HashMap<>();
         for (OfflineDirectory source : sources) {
-            OfflineDirectory.Contents contents = source.contents();
-            contents.registers()
-                    .forEach((key, places) ->
-                            copies(newest, key, key).add(source, places, place -> source.value(key, place)));
-            contents.fastWrites()
-                    .forEach((write, places) -> copies(fastWrites, write, write.key())
-                            .add(source, places, place -> source.value(write, place)));
-            registers.put(source, contents.registers().size());
+            source.contents().forEach((id, places) -> {
+                boolean isRegister = id.fastWrite() == null;
+                RegisterCopies copies =
+                        isRegister ? copies(newest, id.key(), id.key()) : copies(fastWrites, id, id.key());
+                copies.add(source, places, place -> source.value(id, place));
+                registers.merge(source, isRegister ? 1 : 0, Integer::sum);
+            });
         }
         fastWrites.values().forEach(this::deliver);
         newest.entrySet().removeIf(found -> !sort(found.getKey(), found.getValue()));

@@ -53,7 +53,7 @@ class BackupTest {
                 .hasMessageContaining("is a backup")
                 .hasMessageContaining("kepler rebuild --from-peers");
         try (OfflineDirectory offline = OfflineDirectory.open(backup, 0)) {
-            assertThat(offline.contents().registers()).containsOnlyKeys(key(1));
+            assertThat(offline.contents()).containsOnlyKeys(new OfflineDirectory.ValueId(key(1), null));
         }
     }
 

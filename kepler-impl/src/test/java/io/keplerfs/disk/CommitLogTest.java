@@ -22,8 +22,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -122,8 +124,7 @@ class CommitLogTest {
         }
         Files.delete(root().resolve("meta.db"));
         try (OfflineDirectory offline = OfflineDirectory.open(root(), 0)) {
-            assertThat(offline.contents().fastWrites())
-                    .containsOnlyKeys(new OfflineDirectory.FastWrite(key(1), second));
+            assertThat(offline.contents()).containsOnlyKeys(new OfflineDirectory.ValueId(key(1), second));
         }
     }
 
@@ -192,7 +193,7 @@ class CommitLogTest {
     /** It needs a million steps. */
     private static String longQuery(Store store) {
         return done(store.read(tables -> {
-            SqlConnection sql = ((SqlSnapshot) tables).tables().sql();
+            SqlConnection sql = ((SqlTransaction) tables).sql();
             sql.number(
                     "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 60000) SELECT count(*) FROM n");
             return tables.registersAfter(null, 9).size()
@@ -439,6 +440,40 @@ class CommitLogTest {
 
             done(LogFixture.write(store, tables -> Thread.currentThread().interrupt()));
             put(store, row(2, 5, "two"));
+        }
+    }
+
+    @Test
+    void aChunkWithManyReferencesAddsLittleToTheLog() throws IOException {
+        byte[] bytes = {1};
+        try (DiskStore store = open()) {
+            done(LogFixture.write(store, tables -> {
+                for (int i = 0; i < 1_000; i++) {
+                    tables.pin(DiskFixture.idOf(bytes), new Pin(new VersionId(new UUID(1, i)), "photos", "cat"));
+                }
+            }));
+            long before = logBytes();
+
+            DiskFixture.stored(store, bytes);
+            store.metadata().writeNow(tables -> tables.quarantineAll());
+
+            assertThat(logBytes() - before).isLessThan(2_000);
+        }
+    }
+
+    @Test
+    void aFileThatAKilledProcessLeftGetsItsRowOnlyWhenItsNameIsDurable() throws IOException {
+        byte[] bytes = {1};
+        ChunkId id = DiskFixture.idOf(bytes);
+        try (DiskStore store = open()) {
+            DiskFixture.stored(store, new byte[] {2});
+            Files.write(DiskFixture.fileOf(root(), id), bytes);
+            disk.events().clear();
+
+            done(store.reconcile(Byte.toUnsignedInt(id.bytes()[0])));
+
+            assertThat(disk.events())
+                    .containsExactly("force-dir chunks/" + id.toString().substring(0, 2), "commit");
         }
     }
 }

@@ -124,7 +124,7 @@ class DamagedChunkTest {
         byte[] damaged = Files.readAllBytes(fileOf(root, id));
         done(store.write(transaction -> {
             PieceChecksums forged = PieceChecksums.of(ByteBuffer.wrap(damaged));
-            ((SqlTransaction) transaction).writable().chunks().putLive(id, SIZE, forged, 0);
+            ((SqlTransaction) transaction).putLive(id, SIZE, forged, 0);
             return true;
         }));
 
@@ -228,10 +228,8 @@ class DamagedChunkTest {
         done(readAll(store, id, SIZE, true));
 
         // Queued behind the transaction that records the read.
-        long verified = done(store.write(transaction -> ((SqlTransaction) transaction)
-                .tables()
-                .sql()
-                .number("SELECT verified_at FROM chunks WHERE id = ?", id)));
+        long verified = done(store.write(transaction ->
+                ((SqlTransaction) transaction).sql().number("SELECT verified_at FROM chunks WHERE id = ?", id)));
         assertThat(verified).isEqualTo(DiskFixture.NOON);
     }
 }

@@ -60,7 +60,7 @@ class DamagedRowTest {
 
     private void damage(String statement, Object... values) {
         done(store.write(tables -> {
-            SqlConnection sql = ((SqlTransaction) tables).writable().sql();
+            SqlConnection sql = ((SqlTransaction) tables).sql();
             sql.update("PRAGMA ignore_check_constraints = ON");
             sql.update(statement, values);
             sql.update("PRAGMA ignore_check_constraints = OFF");

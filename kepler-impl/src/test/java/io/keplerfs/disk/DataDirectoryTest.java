@@ -101,7 +101,7 @@ class DataDirectoryTest {
     void metadataOfANewerReleaseIsRefused() throws IOException {
         try (DiskStore store = DiskStore.open(DiskFixture.options(root()))) {
             DiskFixture.done(store.write(transaction -> {
-                ((SqlTransaction) transaction).writable().sql().update("PRAGMA user_version = 99");
+                ((SqlTransaction) transaction).sql().update("PRAGMA user_version = 99");
                 return true;
             }));
         }

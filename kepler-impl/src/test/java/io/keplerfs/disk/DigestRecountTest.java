@@ -168,7 +168,6 @@ class DigestRecountTest {
             }));
             ((DiskStore) store).metadata().checkpoint();
             done(store.write(tables -> ((SqlTransaction) tables)
-                    .writable()
                     .sql()
                     .update("UPDATE digests SET cells = zeroblob(1024), root = zeroblob(16)")));
 

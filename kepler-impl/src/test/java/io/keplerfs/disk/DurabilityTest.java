@@ -173,8 +173,8 @@ class DurabilityTest {
     }
 
     private static long synchronous(Store store) {
-        return done(store.write(
-                transaction -> ((SqlTransaction) transaction).tables().sql().number("PRAGMA synchronous")));
+        return done(
+                store.write(transaction -> ((SqlTransaction) transaction).sql().number("PRAGMA synchronous")));
     }
 
     /** Adds "done" to the events when the call's future completes. It watches from before the call's first effect. */

@@ -136,7 +136,7 @@ class FailingDiskTest {
     void whenSqliteFindsTheDiskFullOnlyThatTransactionFails() {
         SqlConnection[] writer = new SqlConnection[1];
         done(store.write(transaction -> {
-            writer[0] = ((SqlTransaction) transaction).tables().sql();
+            writer[0] = ((SqlTransaction) transaction).sql();
             long pages = writer[0].number("PRAGMA page_count");
             return writer[0].number("PRAGMA max_page_count = " + (pages + 4));
         }));

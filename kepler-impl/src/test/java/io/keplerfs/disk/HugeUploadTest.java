@@ -39,7 +39,7 @@ class HugeUploadTest {
     private void othersWaitLessThanASecond(int chunks) throws Exception {
         try (DiskStore store = DiskStore.open(DiskFixture.withoutCheckpoints(root))) {
             done(store.write(tables -> {
-                fill(((SqlTransaction) tables).writable().sql(), chunks);
+                fill(((SqlTransaction) tables).sql(), chunks);
                 return true;
             }));
 
@@ -63,10 +63,8 @@ class HugeUploadTest {
     }
 
     private static long count(Store store, String state) {
-        return done(store.read(tables -> ((SqlSnapshot) tables)
-                .tables()
-                .sql()
-                .number("SELECT count(*) FROM chunk_refs WHERE state = ?", state)));
+        return done(store.read(tables ->
+                ((SqlTransaction) tables).sql().number("SELECT count(*) FROM chunk_refs WHERE state = ?", state)));
     }
 
     private static void othersGoOn(String what, Store store, int chunks, CompletableFuture<Void> work) {

@@ -91,7 +91,8 @@ class LogCleanerTest {
             assertThat(disk.events()).isEmpty();
         }
         assertThat(notes(root())).isEmpty();
-        assertThat(new LogContents(root(), new ArrayList<>()).places().fastWrites())
+        assertThat(new LogContents(root(), new ArrayList<>()).places().keySet())
+                .filteredOn(id -> id.fastWrite() != null)
                 .hasSize(1);
     }
 
@@ -178,9 +179,8 @@ class LogCleanerTest {
         try (DiskStore store = open()) {
             Path first = mostlyUnusedSegment(store);
             store.metadata()
-                    .writeNow(tables -> tables.writable()
-                            .sql()
-                            .update("UPDATE files SET log_position = 7 << 32 WHERE key = 'key-0'"));
+                    .writeNow(tables ->
+                            tables.sql().update("UPDATE files SET log_position = 7 << 32 WHERE key = 'key-0'"));
 
             clean(store);
 

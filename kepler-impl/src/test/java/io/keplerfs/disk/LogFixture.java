@@ -87,11 +87,12 @@ final class LogFixture {
     static Map<String, String> values(Path source) throws IOException {
         try (OfflineDirectory offline = OfflineDirectory.open(source, 0)) {
             Map<String, String> found = new TreeMap<>();
-            for (var entry : offline.contents().registers().entrySet()) {
-                found.put(
-                        entry.getKey().key(),
-                        new String(
-                                offline.value(entry.getKey(), entry.getValue().get(0)), StandardCharsets.UTF_8));
+            for (var entry : offline.contents().entrySet()) {
+                if (entry.getKey().fastWrite() == null) {
+                    byte[] value =
+                            offline.value(entry.getKey(), entry.getValue().get(0));
+                    found.put(entry.getKey().key().key(), new String(value, StandardCharsets.UTF_8));
+                }
             }
             return found;
         }
@@ -137,7 +138,7 @@ final class LogFixture {
     /** Every row of every table, and the values and digests. Places in the log are left out, because the cleaner changes them. */
     static List<String> dump(Store store) {
         List<String> lines = done(store.read(tables -> {
-            SqlConnection sql = ((SqlSnapshot) tables).tables().sql();
+            SqlConnection sql = ((SqlTransaction) tables).sql();
             List<String> rows = new ArrayList<>();
             for (String table : sql.list(
                     "SELECT name FROM sqlite_master WHERE type = 'table'"

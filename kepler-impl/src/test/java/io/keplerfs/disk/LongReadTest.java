@@ -23,8 +23,7 @@ class LongReadTest {
         RecordingDisk disk = new RecordingDisk(root);
         disk.setTotalBytes(160 * MEBIBYTE);
         try (Store store = DiskStore.open(DiskFixture.options(root), disk)) {
-            CompletableFuture<Long> endless = store.read(snapshot -> ((SqlSnapshot) snapshot)
-                    .tables()
+            CompletableFuture<Long> endless = store.read(snapshot -> ((SqlTransaction) snapshot)
                     .sql()
                     .number("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30000000)"
                             + " SELECT count(*) FROM n, (SELECT count(*) FROM settings)"));

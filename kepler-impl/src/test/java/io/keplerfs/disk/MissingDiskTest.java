@@ -199,7 +199,7 @@ class MissingDiskTest {
 
         failure(store.write(tables -> {
             tables.pin(ids.get(1), PIN);
-            ((SqlTransaction) tables).writable().chunks().quarantineAll();
+            ((SqlTransaction) tables).quarantineAll();
             assertThat(tables.digests(DigestKind.CHUNKS, 0, DigestCell.PARTITIONS))
                     .containsValue(Digest.of(ids.get(0), PIN.upload(), false));
             throw new IllegalStateException("undone");

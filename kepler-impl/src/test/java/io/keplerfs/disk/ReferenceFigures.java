@@ -47,7 +47,7 @@ class ReferenceFigures {
                 new DiskOptions(root, "figures", false, Thread::new, 2, NODE::uuid, System::currentTimeMillis);
         try (Store store = DiskStore.open(options)) {
             if (!indexed) {
-                store.write(tables -> ((SqlTransaction) tables).writable().sql().update("DROP INDEX chunk_refs_live"))
+                store.write(tables -> ((SqlTransaction) tables).sql().update("DROP INDEX chunk_refs_live"))
                         .join();
             }
             long begin = processor();

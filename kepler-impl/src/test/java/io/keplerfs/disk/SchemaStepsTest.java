@@ -167,7 +167,7 @@ class SchemaStepsTest {
     void theTotalsOfChunksBeginWithThoseOfAnEarlierReleaseAndFollowEveryChange() throws Exception {
         try (SqlConnection sql = new SqlConnection(
                 DriverManager.getConnection("jdbc:sqlite:" + directoryOf(5).resolve("meta.db")))) {
-            Schema.bringUpToDate(sql);
+            Schema.bringUpTo(Schema.version(), sql);
             String put =
                     "INSERT OR REPLACE INTO chunks(id, size, state, created_at, verified_at, crc) VALUES (x'01', 7, 'LIVE', 1, 1, x'')";
             String trash = "UPDATE chunks SET state = 'TRASH' WHERE id = x'01'";

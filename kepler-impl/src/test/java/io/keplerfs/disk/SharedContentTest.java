@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Properties;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -45,24 +47,24 @@ class SharedContentTest {
 
     private Connection connection;
     private SqlConnection sql;
-    private Tables tables;
+    private SqlTransaction tables;
 
     @BeforeEach
     void shareOneChunkAmongManyUploads() throws Exception {
         connection = JDBC.createConnection("jdbc:sqlite:" + root.resolve("meta.db"), new Properties());
         sql = new SqlConnection(connection);
-        Schema.bringUpToDate(sql);
-        tables = Tables.over(sql, new OpenSegments(root));
+        Schema.bringUpTo(Schema.version(), sql);
+        tables = new SqlTransaction(Tables.over(sql, new OpenSegments(root)), OptionalLong.of(NOON), Set.of());
         sql.run("BEGIN");
-        tables.chunks().putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON);
+        tables.putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON);
         sql.update(
                 "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?)"
                         + " INSERT INTO chunk_refs(chunk_id, upload_id, bucket, key, state, since)"
                         + " SELECT ?, randomblob(16), 'photos', 'cat-' || i, 'REF', 1 FROM n",
                 MANY,
                 SHARED);
-        tables.references().pin(SHARED, pin(KNOWN), NOON);
-        tables.digests().recount(DigestCell.of(SHARED));
+        tables.pin(SHARED, pin(KNOWN));
+        tables.recountDigests(DigestCell.of(SHARED));
     }
 
     @AfterEach
@@ -91,36 +93,36 @@ class SharedContentTest {
     private void isCheap(Runnable work) throws SQLException {
         assertThat(stepsOf(work)).isBetween(1L, (long) MANY / 10);
         DigestCell cell = DigestCell.of(SHARED);
-        boolean live = tables.chunks().find(SHARED).orElseThrow().state() == ChunkRow.State.LIVE;
-        Digest counted = tables.digests().references(cell, null, Integer.MAX_VALUE).stream()
+        boolean live = tables.chunk(SHARED).orElseThrow().state() == ChunkRow.State.LIVE;
+        Digest counted = tables.referencesIn(cell, null, Integer.MAX_VALUE).stream()
                 .map(reference -> Digest.of(SHARED, reference.pin().upload(), live))
                 .reduce(Digest.ZERO, Digest::plus);
-        assertThat(tables.digests().cells(DigestKind.CHUNKS, cell.partition()).get(cell.number()))
+        assertThat(tables.digestCells(DigestKind.CHUNKS, cell.partition()).get(cell.number()))
                 .isEqualTo(counted);
     }
 
     @Test
     void oneMorePinLooksAtNoOther() throws SQLException {
-        isCheap(() -> tables.references().pin(SHARED, pin(NEW), NOON));
+        isCheap(() -> tables.pin(SHARED, pin(NEW)));
     }
 
     @Test
     void aPinThatIsThereAlreadyLooksAtNoOther() throws SQLException {
-        isCheap(() -> tables.references().pin(SHARED, pin(KNOWN), NOON));
+        isCheap(() -> tables.pin(SHARED, pin(KNOWN)));
     }
 
     @Test
     void aReferenceCopiedFromAnotherOwnerLooksAtNoOther() throws SQLException {
         for (Reference.State state : Reference.State.values()) {
             for (int upload : new int[] {KNOWN, NEW + state.ordinal()}) {
-                isCheap(() -> tables.references().copy(new Reference(SHARED, pin(upload), state, 1), NOON));
+                isCheap(() -> tables.copyReference(new Reference(SHARED, pin(upload), state, 1)));
             }
         }
     }
 
     @Test
     void oneReleaseLooksAtFewOthers() throws SQLException {
-        isCheap(() -> tables.references().release(pin(KNOWN).upload(), 100, NOON));
+        isCheap(() -> tables.release(pin(KNOWN).upload(), 100));
     }
 
     /**
@@ -129,7 +131,7 @@ class SharedContentTest {
     private void dropAllButSome(String which) {
         sql.update(
                 "UPDATE chunk_refs SET state = 'DROPPED', since = 2 WHERE upload_id <> ? AND " + which, uploadOfPin());
-        tables.digests().recount(DigestCell.of(SHARED));
+        tables.recountDigests(DigestCell.of(SHARED));
     }
 
     private static byte[] uploadOfPin() {
@@ -140,24 +142,23 @@ class SharedContentTest {
     void theLastReleasesOfAMassDeleteLookAtNoReleasedReference() throws SQLException {
         for (String half : List.of("upload_id < x'7f'", "upload_id > x'7f'")) {
             dropAllButSome(half);
-            tables.references().pin(SHARED, pin(NEW), NOON);
-            isCheap(() -> tables.references().release(pin(NEW).upload(), 100, NOON));
+            tables.pin(SHARED, pin(NEW));
+            isCheap(() -> tables.release(pin(NEW).upload(), 100));
         }
-        isCheap(() -> assertThat(tables.references().release(pin(KNOWN).upload(), 100, NOON))
-                .containsExactly(SHARED));
-        assertThat(tables.chunks().unreferencedSince(SHARED)).hasValue(NOON);
+        isCheap(() -> assertThat(tables.release(pin(KNOWN).upload(), 100)).containsExactly(SHARED));
+        assertThat(tables.unreferencedSince(SHARED)).hasValue(NOON);
     }
 
     @Test
     void theCheckForALiveReferenceLooksAtNoReleasedReference() throws SQLException {
         dropAllButSome("true");
 
-        isCheap(() -> assertThat(tables.references().pins(SHARED)).containsExactly(pin(KNOWN)));
-        isCheap(() -> assertThat(tables.chunks().trash(SHARED, 1)).isFalse());
-        isCheap(() -> assertThat(tables.chunks().quarantine(SHARED)).isTrue());
-        isCheap(() -> assertThat(tables.chunks().removeQuarantined(SHARED)).isFalse());
-        isCheap(() -> tables.chunks().putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON));
-        tables.references().release(pin(KNOWN).upload(), 100, NOON);
-        isCheap(() -> assertThat(tables.chunks().trash(SHARED, 1)).isTrue());
+        isCheap(() -> assertThat(tables.pins(SHARED)).containsExactly(pin(KNOWN)));
+        isCheap(() -> assertThat(tables.trash(SHARED, 1)).isFalse());
+        isCheap(() -> assertThat(tables.quarantine(SHARED)).isTrue());
+        isCheap(() -> assertThat(tables.removeQuarantined(SHARED)).isFalse());
+        isCheap(() -> tables.putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON));
+        tables.release(pin(KNOWN).upload(), 100);
+        isCheap(() -> assertThat(tables.trash(SHARED, 1)).isTrue());
     }
 }

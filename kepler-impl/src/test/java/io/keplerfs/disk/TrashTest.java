@@ -207,8 +207,7 @@ class TrashTest {
     @Test
     void theTrashOfAnEarlierReleaseGetsAWholeRetentionTime() throws IOException {
         done(store.collect(List.of(id)));
-        done(store.write(
-                tables -> ((SqlTransaction) tables).writable().sql().update("UPDATE chunks SET trashed_at = 0")));
+        done(store.write(tables -> ((SqlTransaction) tables).sql().update("UPDATE chunks SET trashed_at = 0")));
         store.close();
         open();
 

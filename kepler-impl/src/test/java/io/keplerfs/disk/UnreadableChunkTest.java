@@ -213,7 +213,7 @@ class UnreadableChunkTest {
                 .orElse(bad);
         breakFilesOf(List.of(bad));
         done(store.write(tables -> {
-            SqlConnection sql = ((SqlTransaction) tables).writable().sql();
+            SqlConnection sql = ((SqlTransaction) tables).sql();
             return sql.update("DELETE FROM chunks WHERE id IN (?, ?)", bad, other);
         }));
 
