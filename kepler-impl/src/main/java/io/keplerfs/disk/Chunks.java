@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -326,10 +327,10 @@ final class Chunks {
         return back;
     }
 
-    int purge(long trashedUntilMillis) throws IOException {
+    int purge(long trashedUntilMillis, Executor workers) throws IOException {
         directory.checkMounted(failure);
         purgeQuarantine();
-        return trash.purge(trashedUntilMillis);
+        return trash.purge(trashedUntilMillis, workers);
     }
 
     /**

@@ -159,7 +159,7 @@ public final class DiskStore implements Store {
 
     @Override
     public CompletableFuture<Integer> purge(long trashedUntilMillis) {
-        return on(workers, () -> chunks.purge(trashedUntilMillis));
+        return on(workers, () -> chunks.purge(trashedUntilMillis, workers));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.keplerfs.disk;
 
+import com.google.common.collect.Lists;
+import com.google.common.util.concurrent.Futures;
 import io.keplerfs.spi.ChunkRow.State;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.values.ChunkId;
@@ -8,7 +10,10 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,6 +24,9 @@ import java.util.function.LongSupplier;
 final class Trash {
     /** Chunks in one transaction, so that other transactions do not wait long. */
     static final int BATCH = 250;
+
+    /** Deleting a file waits for the disk, so four workers share a batch. */
+    private static final int SHARE = BATCH / 4 + 1;
 
     private final DataDirectory directory;
     private final ChunkFiles files;
@@ -58,15 +66,13 @@ final class Trash {
     }
 
     /** Deletes one batch of the chunks that were collected at this time or before, and returns their number. */
-    int purge(long untilMillis) throws IOException {
+    int purge(long untilMillis, Executor workers) throws IOException {
         List<ChunkId> due = trashed(untilMillis);
         if (due.isEmpty()) {
             return untilMillis >= listedMillis ? purgeByFileTime(untilMillis) : 0;
         }
         // Files before rows: on a disk too full to write a row, deleting files makes room.
-        for (ChunkId id : due) {
-            locks.holding(id, () -> delete(id, untilMillis));
-        }
+        deleteAll(due, untilMillis, workers);
         try {
             return metadata.writeNow(transaction -> (int) due.stream()
                     .filter(id -> transaction.removeTrashed(id, untilMillis))
@@ -74,6 +80,24 @@ final class Trash {
         } catch (DiskFullException stillFull) {
             purgeByFileTime(untilMillis);
             throw stillFull;
+        }
+    }
+
+    /** The caller runs every share that no other worker has begun, so it never waits for a free one. */
+    private void deleteAll(List<ChunkId> due, long untilMillis, Executor workers) throws IOException {
+        List<FutureTask<Boolean>> shares = new ArrayList<>();
+        for (List<ChunkId> share : Lists.partition(due, SHARE)) {
+            shares.add(new FutureTask<>(() -> {
+                for (ChunkId id : share) {
+                    locks.holding(id, () -> delete(id, untilMillis));
+                }
+                return true;
+            }));
+        }
+        shares.stream().skip(1).forEach(workers::execute);
+        shares.forEach(FutureTask::run);
+        for (FutureTask<Boolean> share : shares) {
+            Futures.getChecked(share, IOException.class);
         }
     }
 

@@ -27,14 +27,14 @@ class CollectionFigures {
     @TempDir
     private Path root;
 
-    private DiskStore open(boolean fsync) throws IOException {
+    private DiskStore open() throws IOException {
         return DiskStore.open(
-                new DiskOptions(root, "n1", fsync, Thread::new, 8, () -> new UUID(0, 1), System::currentTimeMillis));
+                new DiskOptions(root, "n1", true, Thread::new, 8, () -> new UUID(0, 1), System::currentTimeMillis));
     }
 
     @Test
     void chunksGoInBatches() throws IOException {
-        try (Store store = open(false)) {
+        try (Store store = open()) {
             for (List<Integer> group :
                     Lists.partition(IntStream.range(0, CHUNKS).boxed().toList(), 100)) {
                 group.stream()
@@ -44,7 +44,7 @@ class CollectionFigures {
                         .forEach(CompletableFuture::join);
             }
         }
-        try (Store store = open(true)) {
+        try (Store store = open()) {
             measure(
                     "collect",
                     () -> store.read(tables -> tables.unreferenced(Long.MAX_VALUE, null, 1_000))

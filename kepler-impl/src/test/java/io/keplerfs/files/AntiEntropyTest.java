@@ -218,8 +218,13 @@ class AntiEntropyTest {
         assertThat(tombstone.live()).isFalse();
         var ownership = cluster.node(1).views.ownership().orElseThrow();
         assertThat(cluster.await(cluster.node(1)
-                        .tombstones
-                        .remove(List.of(tombstone), ownership.stage(), ownership.allMembers(), Duration.ofSeconds(5))))
+                                .tombstones
+                                .remove(
+                                        List.of(tombstone),
+                                        ownership.stage(),
+                                        ownership.allMembers(),
+                                        Duration.ofSeconds(5)))
+                        .removed())
                 .isEqualTo(1);
         change(cluster, 2, tables -> tables.putRegister(tombstone));
 
