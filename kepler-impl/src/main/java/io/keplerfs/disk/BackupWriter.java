@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BackupWriter {
     private static final Logger log = LoggerFactory.getLogger(BackupWriter.class);
-    private static final int PAGE_ROWS = 1_000;
+
     private static final String UNFINISHED = ".unfinished";
 
     private final DataDirectory directory;
@@ -136,11 +135,14 @@ final class BackupWriter {
     }
 
     private MetadataBackup copyWithValues(Path unfinished, Path file) throws IOException {
+        if (closed) {
+            throw new IOException("the store of " + directory.root() + " is closing");
+        }
         metadata.segmentsInUse().readLock().lock();
         try {
             metadata.checkpoint();
             try (SqlConnection sql = MetadataDatabase.connectToRead(directory.database())) {
-                refuseIfClosed();
+
                 sql.stopWhen(steps -> closed);
                 sql.update("VACUUM INTO ?", unfinished.toString());
             }
@@ -157,12 +159,9 @@ final class BackupWriter {
         try (SqlConnection sql = MetadataDatabase.connectToChange(unfinished)) {
             sql.pragma("journal_mode = OFF");
             sql.run("BEGIN");
+            sql.stopWhen(steps -> closed);
             new SettingTable(sql).put(MetadataDatabase.BACKUP, new byte[] {1});
-            long last = 0;
-            do {
-                refuseIfClosed();
-                last = addValues(sql, last);
-            } while (last > 0);
+            addValues(sql);
             sql.run("COMMIT");
             long registers = sql.number("SELECT count(*) FROM files");
             return new MetadataBackup(
@@ -170,31 +169,19 @@ final class BackupWriter {
         }
     }
 
-    /** @return id of the last row of this page, 0 at the end */
-    private long addValues(SqlConnection sql, long after) {
+    /** The scan may change its current row, because the id stays. */
+    private void addValues(SqlConnection sql) {
         LoggedValues values = new LoggedValues(sql, metadata.segments());
-        List<Map.Entry<Long, LogSpan>> page = sql.list(
-                "SELECT id, log_position, log_bytes FROM files"
-                        + " WHERE id > ? AND log_position <> 0 AND length(value) = 0 ORDER BY id LIMIT ?",
-                row -> Map.entry(row.int64(1), row.span(2)),
-                after,
-                PAGE_ROWS);
-        for (Map.Entry<Long, LogSpan> row : page) {
+        String query = "SELECT id, log_position, log_bytes FROM files WHERE log_position <> 0 AND length(value) = 0";
+        sql.forEach(query, row -> {
             try {
-                byte[] value = values.read(row.getValue()).value();
-                sql.update("UPDATE files SET value = ? WHERE id = ?", value, row.getKey());
+                byte[] value = values.read(row.span(2)).value();
+                sql.update("UPDATE files SET value = ? WHERE id = ?", value, row.int64(1));
             } catch (SQLException damaged) {
                 log.warn("a register is damaged here, and so in the backup: {}", damaged.getMessage());
                 metadata.noteDamagedRow();
             }
-        }
-        return page.isEmpty() ? 0 : page.get(page.size() - 1).getKey();
-    }
-
-    private void refuseIfClosed() throws IOException {
-        if (closed) {
-            throw new IOException("the store of " + directory.root() + " is closing");
-        }
+        });
     }
 
     /** Cancels the running backup and returns when its thread has ended. */

@@ -122,7 +122,6 @@ final class Checkpointer {
                             row -> new Wal(row.int64(2), row.int32(1) == 0 && row.int64(2) == row.int64(3)))
                     .orElseThrow();
         } catch (MetadataException failed) {
-
             throw writing.explain(failed.sqlCause());
         }
     }

@@ -115,10 +115,8 @@ final class ChunkFiles {
             }
         } catch (NoSuchFileException missing) {
             throw new DamagedCopyException("file is missing");
-        } catch (DamagedCopyException lost) {
-            throw lost;
         } catch (IOException error) {
-            throw new UnreadableChunkException(id, error);
+            throw error instanceof DamagedCopyException ? error : new UnreadableChunkException(id, error);
         }
     }
 

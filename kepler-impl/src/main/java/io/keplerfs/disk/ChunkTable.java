@@ -146,7 +146,6 @@ interface ChunkTable extends SqlTable {
 
     /** Changes every LIVE chunk to QUARANTINE and returns their number. */
     default int quarantineAll() {
-
         int changed = sql().update("UPDATE chunks SET state = ? WHERE state = ?", State.QUARANTINE, State.LIVE);
         tables().digests().recountAllReferences();
         return changed;

@@ -35,7 +35,6 @@ import org.slf4j.LoggerFactory;
  * each row once. Used by one thread at a time.
  */
 final class DigestTable {
-
     private static final int CELLS_BYTES = DigestCell.PER_PARTITION * Digest.BYTES;
     private static final String ACCEPTED = "SELECT bucket, shard, key, accepted_time, accepted_node FROM files ";
     private static final Logger log = LoggerFactory.getLogger(DigestTable.class);
@@ -60,18 +59,22 @@ final class DigestTable {
 
     private void add(DigestCell cell, Digest difference) {
         if (!difference.isZero()) {
-            log(cell, difference);
+            log(new LogEntry.DigestChange(position(cell), difference));
         }
     }
 
-    private void log(DigestCell cell, Digest difference) {
-        LogEntry.DigestChange change = new LogEntry.DigestChange(position(cell), difference);
-        sql.log(change);
-        apply(change);
+    private void log(LogEntry entry) {
+        sql.log(entry);
+        apply(entry);
     }
 
-    void apply(LogEntry.DigestChange change) {
-        pending.merge(change.cell(), change.difference(), Digest::plus);
+    /** Also repeats the entries of a replay. It ignores those of other tables. */
+    void apply(LogEntry entry) {
+        if (entry instanceof LogEntry.DigestChange change) {
+            pending.merge(change.cell(), change.difference(), Digest::plus);
+        } else if (entry instanceof LogEntry.DigestFlush) {
+            flush();
+        }
     }
 
     /** Counts a change of a register. A zero ballot stands for no row. */
@@ -220,9 +223,8 @@ final class DigestTable {
         boolean rootIsWrong = !known.stream().reduce(Digest.ZERO, Digest::plus).equals(root);
         if (rootIsWrong) {
             // A change of zero writes the row again, with a new root.
-            log(cell, Digest.ZERO);
-            sql.log(new LogEntry.DigestFlush());
-            flush();
+            log(new LogEntry.DigestChange(position(cell), Digest.ZERO));
+            log(new LogEntry.DigestFlush());
         }
         add(cell, difference);
         return rootIsWrong || !difference.isZero();
@@ -253,8 +255,7 @@ final class DigestTable {
 
     /** Replaces the sums of all references. The log gets one entry for each cell, because a group must fit into the heap. */
     void recountAllReferences() {
-        sql.log(new LogEntry.DigestFlush());
-        flush();
+        log(new LogEntry.DigestFlush());
         sql.update("DELETE FROM digests WHERE id >= ?", row(DigestKind.CHUNKS, 0));
         sql.forEach(
                 "SELECT chunk_id, upload_id FROM chunk_refs WHERE +state <> 'DROPPED'"

@@ -47,9 +47,7 @@ public final class DiskStore implements Store {
     private final FailureLatch failure = new FailureLatch();
     private final ThreadPoolExecutor readers;
     private final ThreadPoolExecutor workers;
-    /**
-     * The number of {@link #damagedRows} at the last search for damaged registers that found none. A search reads the whole table.
-     */
+    /** The number of {@link #damagedRows} at the last search for damaged registers that found none. A search reads the whole table. */
     private final AtomicLong searchedForDamage = new AtomicLong();
 
     /** What {@link #close} closes, the newest first. So the workers end before the writer, for which they wait. */
@@ -124,16 +122,14 @@ public final class DiskStore implements Store {
 
     @Override
     public CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes) {
-        return writeChunk(id, bytes.duplicate(), true);
-    }
-
-    private CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes, boolean verifyHash) {
-        return on(workers, () -> chunks.write(id, bytes, verifyHash)).thenAccept(written -> {});
+        ByteBuffer own = bytes.duplicate();
+        return on(workers, () -> chunks.write(id, own, true)).thenAccept(written -> {});
     }
 
     @Override
     public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
-        return writeChunk(id, bytes.duplicate(), false);
+        ByteBuffer own = bytes.duplicate();
+        return on(workers, () -> chunks.write(id, own, false)).thenAccept(written -> {});
     }
 
     @Override

@@ -118,10 +118,10 @@ final class GroupCommit {
         try {
             directory.checkMounted(failure);
             connection.writeGroup(() -> runQueued(group));
-            group.forEach(Submission::complete);
+            group.forEach(submission -> submission.complete(null));
         } catch (IOException refused) {
             logOnceAMinute(group.size(), refused);
-            group.forEach(submission -> submission.fail(refused));
+            group.forEach(submission -> submission.complete(refused));
         }
         connection.commitIfDue();
     }
@@ -178,7 +178,7 @@ final class GroupCommit {
             closed = true;
             queue.drainTo(group);
         }
-        group.forEach(submission -> submission.fail(bug));
+        group.forEach(submission -> submission.complete(bug));
     }
 
     /** One caller's function and its result. */
@@ -192,16 +192,14 @@ final class GroupCommit {
             this.function = function;
         }
 
-        void complete() {
-            if (thrown != null) {
-                future.completeExceptionally(thrown);
+        /** @param ofGroup why the group is not durable, null if it is */
+        void complete(@Nullable Throwable ofGroup) {
+            Throwable failed = thrown != null ? thrown : ofGroup;
+            if (failed != null) {
+                future.completeExceptionally(failed);
             } else {
                 future.complete(result);
             }
-        }
-
-        void fail(Throwable failure) {
-            future.completeExceptionally(thrown != null ? thrown : failure);
         }
     }
 }

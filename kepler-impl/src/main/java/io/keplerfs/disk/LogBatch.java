@@ -46,10 +46,7 @@ final class LogBatch {
 
     void addStatement(String text, List<Object> values, int rows) {
         Integer known = numbers.putIfAbsent(text, numbers.size());
-        add(
-                known == null
-                        ? new LogEntry.Statement(numbers.size() - 1, text, values)
-                        : new LogEntry.Statement(known, "", values));
+        add(new LogEntry.Statement(known == null ? numbers.size() - 1 : known, known == null ? text : "", values));
         changedRows += rows;
     }
 

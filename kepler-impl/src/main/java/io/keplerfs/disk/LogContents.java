@@ -34,7 +34,6 @@ final class LogContents {
             read(file, notes);
         }
         if (segments.size() < segmentsInUse || (files.isEmpty() && Files.isDirectory(root))) {
-
             notes.add("the commit log is not complete: segments are missing");
         }
         // An old journal may have left values out.

@@ -1,5 +1,6 @@
 package io.keplerfs.disk;
 
+import com.google.common.io.MoreFiles;
 import io.keplerfs.wire.MalformedMessageException;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Reads a segment of the {@link CommitLog}, or a file of the {@link OldJournal}, also behind damage. Not thread-safe. */
 final class LogFile implements Closeable {
@@ -71,11 +71,10 @@ final class LogFile implements Closeable {
         }
         Predicate<String> isName =
                 Pattern.compile("[0-9a-f]{" + DIGITS + "}" + suffixPattern).asMatchPredicate();
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(path -> isName.test(String.valueOf(path.getFileName())))
-                    .sorted()
-                    .toList();
-        }
+        return MoreFiles.listFiles(directory).stream()
+                .filter(path -> isName.test(String.valueOf(path.getFileName())))
+                .sorted()
+                .toList();
     }
 
     /**

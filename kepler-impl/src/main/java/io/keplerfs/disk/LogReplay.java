@@ -40,18 +40,16 @@ final class LogReplay {
     /** Repeats the changes behind a position in the open transaction, and returns the position behind the last whole group. */
     static long apply(Path root, long from, Tables tables) throws IOException {
         Map<Integer, String> texts = new HashMap<>();
-        return new LogReplay(root, from, Schema.refuseNewer(tables.sql()), entry -> {
-                    if (entry instanceof LogEntry.Statement statement) {
-                        String text = texts.merge(
-                                statement.number(), statement.text(), (last, own) -> own.isEmpty() ? last : own);
-                        tables.sql().updateUnlogged(text, statement.values());
-                    } else if (entry instanceof LogEntry.DigestChange change) {
-                        tables.digests().apply(change);
-                    } else if (entry instanceof LogEntry.DigestFlush) {
-                        tables.digests().flush();
-                    }
-                })
-                .run();
+        Consumer<LogEntry> redo = entry -> {
+            if (entry instanceof LogEntry.Statement statement) {
+                String text =
+                        texts.merge(statement.number(), statement.text(), (last, own) -> own.isEmpty() ? last : own);
+                tables.sql().updateUnlogged(text, statement.values());
+            } else {
+                tables.digests().apply(entry);
+            }
+        };
+        return new LogReplay(root, from, Schema.refuseNewer(tables.sql()), redo).run();
     }
 
     /** Throws what {@link #apply} would throw for the log, and changes nothing. */

@@ -90,11 +90,9 @@ record LoggedValues(SqlConnection sql, OpenSegments segments) {
 
     /** Whether a row points into the segment. Scans the tables. */
     boolean isNeeded(long segment) {
-        return sql.number(
-                        "SELECT EXISTS(SELECT 1 FROM files WHERE log_position >> 32 = ?1)"
-                                + " OR EXISTS(SELECT 1 FROM intents WHERE log_position >> 32 = ?1)",
-                        segment)
-                == 1;
+        String inSegment = " WHERE log_position >> 32 = ? LIMIT 1";
+        return sql.exists("SELECT 1 FROM files" + inSegment, segment)
+                || sql.exists("SELECT 1 FROM intents" + inSegment, segment);
     }
 
     /** Removes the count of a segment. It always changes a row, so the log then ends behind that segment. */

@@ -60,6 +60,8 @@ final class MetadataDatabase {
     private static final int BUSY_MILLIS = 10_000;
 
     private final Path root;
+    private final Path file;
+    private final DiskOptions options;
     private final OpenSegments segments;
     private final WriteConnection writing;
     private final GroupCommit writer;
@@ -76,22 +78,21 @@ final class MetadataDatabase {
             DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
             throws IOException, SQLException {
         this.root = directory.root();
+        this.file = directory.database();
+        this.options = options;
         this.opened = opened;
         this.segments = new OpenSegments(root.resolve(CommitLog.DIRECTORY));
         opened.push(segments);
         long reserve = Store.Usage.reserveBytes(disk.totalBytes(root));
-        Tables tables = connect(directory, options, WRITER_CACHE_KIB);
+        Tables tables = connect(WRITER_CACHE_KIB);
         tables.sql().pragma("journal_size_limit = " + reserve);
         CommitLog commitLog = recover(tables, disk, failure);
         this.writing = new WriteConnection(root, disk, tables, commitLog, position(tables.sql(), root), failure);
-        File wal = new File(directory.database() + "-wal");
+        File wal = new File(file + "-wal");
         this.readers = new ReadConnectionPool(
-                connectReaders(directory, options),
-                () -> wal.length() + commitLog.appendedBytes(),
-                LOG_GROWTH_PER_READ * reserve);
+                connectReaders(), () -> wal.length() + commitLog.appendedBytes(), LOG_GROWTH_PER_READ * reserve);
         this.writer = new GroupCommit(writing, options, failure, directory, damagedRows);
-        this.checkpointer =
-                new Checkpointer(connect(directory, options, READER_CACHE_KIB).sql(), writing, commitLog, 2 * reserve);
+        this.checkpointer = new Checkpointer(connect(READER_CACHE_KIB).sql(), writing, commitLog, 2 * reserve);
         this.cleaner = new LogCleaner(root, disk, this, commitLog);
     }
 
@@ -99,16 +100,14 @@ final class MetadataDatabase {
     static MetadataDatabase open(
             DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
             throws IOException {
-
         try {
             unpackDriver(directory.temporary());
             // SQLite gives its log the same permissions as the database.
             PrivateFiles.create(directory.database());
             MetadataDatabase metadata = new MetadataDatabase(directory, options, disk, failure, opened);
-            metadata.start(directory, options);
+            metadata.start();
             return metadata;
         } catch (SQLException | MetadataException | MalformedMessageException failed) {
-
             throw new IOException(
                     directory.database() + " cannot be opened: " + failed.getMessage()
                             + ". Check the disk and its free space. If the file is damaged for good, make the directory"
@@ -167,12 +166,12 @@ final class MetadataDatabase {
         sql.pragma("synchronous = " + usual);
     }
 
-    private void start(DataDirectory directory, DiskOptions options) throws IOException {
+    private void start() throws IOException {
         writer.start();
         opened.push(writing::tryCommit);
         opened.push(writer::drainAndStop);
         if (read(snapshot -> snapshot.setting(UNCONVERTED)).isPresent()) {
-            convert(directory);
+            convert();
         } else {
             repair().restoreFastWrites();
         }
@@ -182,24 +181,21 @@ final class MetadataDatabase {
     }
 
     /** Moves the values of an earlier release into the log, in ordinary transactions. After a crash it does the rest. */
-    private void convert(DataDirectory directory) throws IOException {
+    private void convert() throws IOException {
         log.info("converting {}: the values of its registers move into the commit log", root);
         damagedRows.add(repair().restoreAll().size());
         checkpoint();
-        try (SqlConnection sql = connectToChange(directory.database())) {
+        try (SqlConnection sql = connectToChange(file)) {
             sql.run("VACUUM");
             sql.pragma("wal_checkpoint(TRUNCATE)");
         } catch (SQLException failed) {
             log.warn("meta.db in {} keeps its size, and will reuse the space: {}", root, failed.getMessage());
         }
-        writeNow(transaction -> transaction
-                .sql()
-                .update("DELETE FROM settings WHERE name IN (?, ?)", UNCONVERTED, OldJournal.SEQUENCE));
+        String delete = "DELETE FROM settings WHERE name IN (?, ?)";
+        change(transaction -> transaction.sql().update(delete, UNCONVERTED, OldJournal.SEQUENCE));
     }
 
-    /**
-     * Loads the native library, once per JVM. The property is set only during the loading, and an operator's own value stays.
-     */
+    /** Loads the native library, once per JVM. The property is set only during the loading, and an operator's own value stays. */
     private static void unpackDriver(Path directory) throws IOException {
         boolean isUnset = System.getProperty(UNPACK_DIRECTORY) == null;
         if (isUnset) {
@@ -219,14 +215,13 @@ final class MetadataDatabase {
         }
     }
 
-    private Tables connect(DataDirectory directory, DiskOptions options, int cacheKib)
-            throws IOException, SQLException {
-        SqlConnection sql = connectToChange(directory.database());
+    private Tables connect(int cacheKib) throws IOException, SQLException {
+        SqlConnection sql = connectToChange(file);
         opened.push(sql);
 
         String mode = sql.text("PRAGMA journal_mode = WAL");
         if (!mode.equals("wal")) {
-            throw new IOException(directory.database() + " cannot keep a write-ahead log (mode is '" + mode
+            throw new IOException(file + " cannot keep a write-ahead log (mode is '" + mode
                     + "'): put the data directory on a local disk");
         }
         // NORMAL syncs only at checkpoints. With OFF a power cut could damage the file.
@@ -236,11 +231,10 @@ final class MetadataDatabase {
         return Tables.over(sql, segments);
     }
 
-    private BlockingQueue<Tables> connectReaders(DataDirectory directory, DiskOptions options)
-            throws IOException, SQLException {
+    private BlockingQueue<Tables> connectReaders() throws IOException, SQLException {
         BlockingQueue<Tables> connections = new ArrayBlockingQueue<>(READERS);
         for (int i = 0; i < READERS; i++) {
-            Tables tables = connect(directory, options, READER_CACHE_KIB);
+            Tables tables = connect(READER_CACHE_KIB);
             tables.sql().pragma("query_only = ON");
             connections.add(tables);
         }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * lock. Not thread-safe.
  */
 public final class OfflineDirectory implements Closeable {
-
     /** The trash counts too, because a chunk there is as good as any. */
     private static final List<String> CHUNK_PLACES = List.of("chunks", "trash", "chunks/trash");
 

@@ -15,12 +15,9 @@ import org.jspecify.annotations.Nullable;
 interface QueueTable extends SqlTable {
     String COLUMNS = "kind, id, target_node_id, epoch, reason, attempts, last_attempt, next_attempt, priority, bytes";
     String SELECT = "SELECT " + COLUMNS + " FROM replication_queue ";
-    String OLDEST_FIRST = " ORDER BY next_attempt, kind, id, target_node_id LIMIT ?";
-    String DUE = SELECT + "WHERE next_attempt <= ?" + OLDEST_FIRST;
-    String DUE_FOR = SELECT + "WHERE target_node_id = ? AND next_attempt <= ?" + OLDEST_FIRST;
+    String FOR_TARGET = SELECT + "WHERE target_node_id = ? AND";
+    String DUE = " next_attempt <= ? ORDER BY next_attempt, kind, id, target_node_id LIMIT ?";
     String PUT = "INSERT OR REPLACE INTO replication_queue(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-
-    String DUE_AT = SELECT + "WHERE target_node_id = ? AND priority = ? AND next_attempt <= ?" + OLDEST_FIRST;
 
     /** The id of a task that copies a chunk begins with the 32 bytes of the chunk's id. */
     String BACKLOG = """
@@ -44,13 +41,19 @@ interface QueueTable extends SqlTable {
     @Override
     default List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {
         return target == null
-                ? sql().list(DUE, QueueTable::fromRow, nowMillis, limit)
-                : sql().list(DUE_FOR, QueueTable::fromRow, target, nowMillis, limit);
+                ? sql().list(SELECT + "WHERE" + DUE, QueueTable::fromRow, nowMillis, limit)
+                : sql().list(FOR_TARGET + DUE, QueueTable::fromRow, target, nowMillis, limit);
     }
 
     @Override
     default List<QueueRow> due(NodeId target, Priority priority, long nowMillis, int limit) {
-        return sql().list(DUE_AT, QueueTable::fromRow, target, priority, nowMillis, limit);
+        return sql().list(
+                        FOR_TARGET + " priority = ? AND" + DUE,
+                        QueueTable::fromRow,
+                        target,
+                        priority,
+                        nowMillis,
+                        limit);
     }
 
     @Override

@@ -15,7 +15,6 @@ import org.sqlite.SQLiteJDBCLoader;
 
 /** Reads a {@code meta.db}, or a backup of one, of any schema up to this release's. It never writes. */
 final class ReadOnlyDatabase implements Closeable {
-
     private static final String KEY = "bucket, shard, key";
     private static final String ACCEPTED =
             "SELECT " + KEY + ", accepted_time, accepted_node FROM files WHERE length(value) > 0";
@@ -133,7 +132,6 @@ final class ReadOnlyDatabase implements Closeable {
             return sql.first(query, value, values)
                     .orElseThrow(() -> new IOException(file + " has changed while it was read"));
         } catch (MetadataException damaged) {
-
             throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
         }
     }

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 interface ReferenceTable extends SqlTable {
     String COLUMNS = "SELECT chunk_id, upload_id, bucket, key, state, since FROM ";
     String SELECT = COLUMNS + "chunk_refs ";
-    /**
-     * Names the partial index, so that no query scans released references. The condition is that of the index, word for word.
-     */
+    /** Names the partial index, so that no query scans released references. The condition is that of the index, word for word. */
     String LIVE = "chunk_refs INDEXED BY chunk_refs_live WHERE state <> 'DROPPED' AND ";
 
     String PUT = "INSERT INTO chunk_refs(chunk_id, upload_id, bucket, key, state, since) VALUES (?, ?, ?, ?, ?, ?)"
@@ -33,11 +31,8 @@ interface ReferenceTable extends SqlTable {
         List<Reference> found = new ArrayList<>(
                 sql().list(COLUMNS + LIVE + "chunk_id = ?" + order, ReferenceTable::fromRow, chunk, limit));
         if (found.size() < limit) {
-            found.addAll(sql().list(
-                            SELECT + "WHERE chunk_id = ? AND state = 'DROPPED'" + order,
-                            ReferenceTable::fromRow,
-                            chunk,
-                            limit - found.size()));
+            String released = SELECT + "WHERE chunk_id = ? AND state = 'DROPPED'" + order;
+            found.addAll(sql().list(released, ReferenceTable::fromRow, chunk, limit - found.size()));
         }
         return found;
     }
@@ -50,7 +45,7 @@ interface ReferenceTable extends SqlTable {
     @Override
     default List<Pin> pins(ChunkId chunk) {
         String query = "SELECT upload_id, bucket, key FROM " + LIVE + "chunk_id = ? ORDER BY upload_id";
-        return sql().list(query, row -> new Pin(row.version(1), row.text(2), row.text(3)), chunk);
+        return sql().list(query, row -> pinAt(row, 1), chunk);
     }
 
     @Override
@@ -67,19 +62,12 @@ interface ReferenceTable extends SqlTable {
         String query = "SELECT upload_id, bucket, key FROM (SELECT upload_id, bucket, key, since FROM chunk_refs"
                 + " WHERE state = ? AND since <= ? ORDER BY since LIMIT ?)"
                 + " GROUP BY upload_id ORDER BY min(since) LIMIT ?";
-        return sql().list(
-                        query,
-                        row -> new Pin(row.version(1), row.text(2), row.text(3)),
-                        state,
-                        untilMillis,
-                        limit * 10,
-                        limit);
+        return sql().list(query, row -> pinAt(row, 1), state, untilMillis, limit * 10, limit);
     }
 
     @Override
     default boolean hasReference(VersionId upload, State state) {
-        return sql().number("SELECT EXISTS(SELECT 1 FROM chunk_refs WHERE upload_id = ? AND state = ?)", upload, state)
-                == 1;
+        return sql().exists("SELECT 1 FROM chunk_refs WHERE upload_id = ? AND state = ? LIMIT 1", upload, state);
     }
 
     @Override
@@ -94,17 +82,12 @@ interface ReferenceTable extends SqlTable {
         if (!isNew && reference.state() == State.REF) {
             String statement = "UPDATE chunk_refs SET state = 'REF', since = ?"
                     + " WHERE chunk_id = ? AND upload_id = ? AND state = 'INTENT'";
-            sql().update(
-                            statement,
-                            nowMillis(),
-                            reference.chunk(),
-                            reference.pin().upload());
+            VersionId upload = reference.pin().upload();
+            sql().update(statement, nowMillis(), reference.chunk(), upload);
         }
     }
 
-    /**
-     * Reads no other reference. Content that many keys share has a million of them, and every other change waits for this one.
-     */
+    /** Reads no other reference. Content that many keys share has a million of them, and every other change waits for this one. */
     private boolean add(ChunkId chunk, Pin pin, State state) {
         boolean isNew = sql().update(PUT, chunk, pin.upload(), pin.bucket(), pin.key(), state, nowMillis()) == 1;
         if (isNew && state != State.DROPPED) {
@@ -116,7 +99,6 @@ interface ReferenceTable extends SqlTable {
 
     @Override
     default Optional<ChunkId> confirm(VersionId upload, @Nullable ChunkId after, int limit) {
-
         List<ChunkId> chunks = Stream.of(State.INTENT, State.REF)
                 .flatMap(state -> in(state, upload, ChunkTable.above(after), limit).stream())
                 .sorted()
@@ -179,10 +161,10 @@ interface ReferenceTable extends SqlTable {
     }
 
     static Reference fromRow(SqlRow row) throws SQLException {
-        return new Reference(
-                row.chunk(1),
-                new Pin(row.version(2), row.text(3), row.text(4)),
-                row.constant(5, State.class),
-                row.int64(6));
+        return new Reference(row.chunk(1), pinAt(row, 2), row.constant(5, State.class), row.int64(6));
+    }
+
+    private static Pin pinAt(SqlRow row, int column) throws SQLException {
+        return new Pin(row.version(column), row.text(column + 1), row.text(column + 2));
     }
 }

@@ -145,9 +145,7 @@ final class Schema {
               PRIMARY KEY (bucket, shard, key)
             ) WITHOUT ROWID""");
 
-    /**
-     * Adds one index for listings and one for the search for old tombstones, so that neither reads the rows of the other kind.
-     */
+    /** Adds one index for listings and one for the search for old tombstones, so that neither reads the rows of the other kind. */
     private static final List<String> LISTINGS_WITHOUT_TOMBSTONES = List.of(
             "ALTER TABLE files ADD COLUMN live INTEGER NOT NULL DEFAULT 0",
             // The second byte of a value of format 1 has the flags. Bit 0 means "absent".

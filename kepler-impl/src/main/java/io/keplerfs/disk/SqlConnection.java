@@ -171,6 +171,10 @@ final class SqlConnection implements AutoCloseable {
         }
     }
 
+    boolean exists(String query, Object... values) {
+        return first(query, row -> true, values).isPresent();
+    }
+
     /** The first column of the first row, 0 if there is none. */
     long number(String query, Object... values) {
         return first(query, row -> row.int64(1), values).orElse(0L);

@@ -8,7 +8,6 @@ import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,7 +123,7 @@ final class Trash {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.trash(), "[0-9a-f]".repeat(64))) {
             for (Path file : entries) {
                 ChunkId id = ChunkId.parse(String.valueOf(file.getFileName()));
-                if (locks.holding(id, () -> modifiedMillis(file) <= untilMillis && Files.deleteIfExists(file))) {
+                if (locks.holding(id, () -> isOld(file, untilMillis) && Files.deleteIfExists(file))) {
                     deleted++;
                 }
             }
@@ -132,11 +131,8 @@ final class Trash {
         return deleted;
     }
 
-    private static long modifiedMillis(Path entry) throws IOException {
-        try {
-            return Files.getLastModifiedTime(entry).toMillis();
-        } catch (NoSuchFileException gone) {
-            return Long.MAX_VALUE;
-        }
+    /** The caller holds the lock, but the file may have gone since the listing. */
+    private static boolean isOld(Path file, long untilMillis) throws IOException {
+        return Files.exists(file) && Files.getLastModifiedTime(file).toMillis() <= untilMillis;
     }
 }

@@ -164,4 +164,25 @@ class BackupTest {
             assertThat(values(home.resolve("backup.db"))).hasSize(1_100).isEqualTo(values(store));
         }
     }
+
+    @Test
+    void aBackupHasEveryLongValueAndItsCopyingCanBeStopped() throws Exception {
+        Path backup = home.resolve("backup.db");
+        try (DiskStore store = LogFixture.reopen(root())) {
+            done(LogFixture.write(store, tables -> {
+                for (int i = 0; i < 2_000; i++) {
+                    tables.putRegister(row(i, 5, LogFixture.text("value " + i, 400 + i)));
+                }
+            }));
+
+            done(store.backup(backup));
+
+            assertThat(LogFixture.values(backup)).hasSize(2_000).isEqualTo(LogFixture.values(store));
+        }
+        try (SqlConnection sql = MetadataDatabase.connectToRead(backup)) {
+            sql.stopWhen(steps -> steps > 5_000);
+            assertThatThrownBy(() -> sql.update("VACUUM INTO ?", backup + ".stopped"))
+                    .hasMessageContaining("SQLITE_INTERRUPT");
+        }
+    }
 }
