@@ -1,5 +1,8 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
@@ -43,11 +46,11 @@ final class BucketCatalog {
     /** Completes with the bucket. Fails with {@link NotFoundException}, which names the call that would create it. */
     CompletableFuture<BucketRecord> require(String bucket, Duration timeout) {
         if (bucket.startsWith(PartUploadName.PARTS)) {
-            return CompletableFuture.completedFuture(BucketRecord.UNRECORDED);
+            return completedFuture(BucketRecord.UNRECORDED);
         }
         Cached cached = cache.get(bucket);
         if (cached != null && node.loop().nanoTime() - cached.atNanos() < CACHE_TIME.toNanos()) {
-            return CompletableFuture.completedFuture(cached.record());
+            return completedFuture(cached.record());
         }
         if (cached == null) {
             return newest(bucket, timeout);
@@ -57,8 +60,8 @@ final class BucketCatalog {
         Duration shorter = timeout.compareTo(CHECK_TIMEOUT) < 0 ? timeout : CHECK_TIMEOUT;
         return newest(bucket, shorter)
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UnavailableException
-                        ? CompletableFuture.completedFuture(cached.record())
-                        : CompletableFuture.failedFuture(failure));
+                        ? completedFuture(cached.record())
+                        : failedFuture(failure));
     }
 
     /** As {@link #require}, but also completes for a deleted bucket. For the cleanup after its files. */
@@ -66,15 +69,15 @@ final class BucketCatalog {
         return require(bucket, timeout)
                 // Only an empty bucket can be deleted. So none of its files is committed, whichever register is asked.
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
-                        ? CompletableFuture.completedFuture(BucketRecord.UNRECORDED)
-                        : CompletableFuture.failedFuture(failure));
+                        ? completedFuture(BucketRecord.UNRECORDED)
+                        : failedFuture(failure));
     }
 
     private CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
         return versions.newest(BucketRecord.registerOf(bucket), timeout)
                 .thenCompose(value -> remember(bucket, value)
                         .map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> CompletableFuture.failedFuture(missing(bucket))));
+                        .orElseGet(() -> failedFuture(missing(bucket))));
     }
 
     /**
@@ -86,12 +89,11 @@ final class BucketCatalog {
     CompletableFuture<BucketRecord> requireLocal(String bucket, Duration timeout) {
         Cached cached = cache.get(bucket);
         if (cached != null) {
-            return CompletableFuture.completedFuture(cached.record());
+            return completedFuture(cached.record());
         }
         return versions.local(BucketRecord.registerOf(bucket))
-                .thenCompose(value -> value.isNone()
-                        ? fromEarlierRun(bucket)
-                        : CompletableFuture.completedFuture(remember(bucket, value)))
+                .thenCompose(
+                        value -> value.isNone() ? fromEarlierRun(bucket) : completedFuture(remember(bucket, value)))
                 .thenCompose(record ->
                         record.map(CompletableFuture::completedFuture).orElseGet(() -> askOwners(bucket, timeout)));
     }
@@ -107,7 +109,7 @@ final class BucketCatalog {
     private CompletableFuture<BucketRecord> askOwners(String bucket, Duration timeout) {
         return require(bucket, timeout).exceptionallyCompose(failure -> {
             Throwable cause = Objects.requireNonNullElse(CompletionFailures.unwrap(failure), failure);
-            return CompletableFuture.failedFuture(
+            return failedFuture(
                     cause instanceof UnavailableException
                             ? new UnavailableException(
                                     "cannot tell whether bucket '" + bucket + "' exists: " + cause.getMessage(), cause)

@@ -23,7 +23,7 @@ record BucketRecord(long createdMillis, int shards) {
     /** Spreads the manifests of a bucket over up to 16 sets of owners. A listing asks each of them. */
     static final int DEFAULT_SHARDS = 16;
 
-    /** Stands for a bucket that has no record, because it was deleted or belongs to uploads in parts. */
+    /** Stands for a bucket that has no record, because it was deleted or holds conflicts or uploads in parts. */
     static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS);
 
     private static final int FORMAT = 1;

@@ -26,11 +26,9 @@ import java.util.Optional;
  */
 record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser) {
     static final String CONFLICTS = "$conflicts";
-    /** Spreads the conflicts over sets of owners, like the files of one bucket. */
-    static final int SHARDS = 16;
 
     private static final int FORMAT = 1;
-    private static final BucketRecord SHARDING = new BucketRecord(0, SHARDS);
+
     private static final int VERSION_CHARACTERS = 32;
 
     ConflictRecord {
@@ -43,7 +41,7 @@ record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser
     }
 
     static RegisterKey registerOf(String bucket, String key, VersionId loser) {
-        return SHARDING.registerOf(CONFLICTS, prefixOf(bucket) + key + "/" + loser);
+        return BucketRecord.UNRECORDED.registerOf(CONFLICTS, prefixOf(bucket) + key + "/" + loser);
     }
 
     /** Prefix of the keys of all conflicts of a bucket. Bucket names contain no slash. */

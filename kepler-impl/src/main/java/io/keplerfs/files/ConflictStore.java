@@ -6,6 +6,7 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
@@ -47,10 +48,7 @@ record ConflictStore(
     }
 
     private CompletableFuture<Void> sweep() {
-        return node.forEachPage(
-                ConflictRecord.CONFLICTS,
-                rows -> CompletableFuture.allOf(
-                        rows.stream().map(this::dropIfExpired).toArray(CompletableFuture[]::new)));
+        return node.forEachPage(ConflictRecord.CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired));
     }
 
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */
@@ -90,7 +88,7 @@ record ConflictStore(
     }
 
     private CompletableFuture<Boolean> keepsUpload(String prefix, String after, VersionId upload) {
-        return node.list(ConflictRecord.CONFLICTS, ConflictRecord.SHARDS, prefix, after, "", PAGE, TIMEOUT)
+        return node.listRecords(ConflictRecord.CONFLICTS, prefix, after, PAGE, TIMEOUT)
                 .thenCompose(page -> {
                     boolean found = page.entries().stream()
                             .map(entry -> ConflictRecord.fromBytes(entry.value().payload()))
@@ -119,18 +117,13 @@ record ConflictStore(
     CompletableFuture<ConflictPage> list(String bucket, ListOptions options) {
         String prefix = ConflictRecord.prefixOf(bucket);
         String after = options.after().map(last -> prefix + last).orElse("");
-        return node.list(
-                        ConflictRecord.CONFLICTS,
-                        ConflictRecord.SHARDS,
-                        prefix + options.prefix(),
-                        after,
-                        "",
-                        Math.min(options.pageSize(), Lister.BATCH),
-                        PutOptions.DEFAULT_TIMEOUT)
+        String keys = prefix + options.prefix();
+        int limit = Math.min(options.pageSize(), Lister.BATCH);
+        return node.listRecords(ConflictRecord.CONFLICTS, keys, after, limit, PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(page -> page(prefix, page));
     }
 
-    private static ConflictPage page(String prefix, ListResult.Page page) {
+    private static ConflictPage page(String prefix, ListResult page) {
         List<Conflict> conflicts = new ArrayList<>();
         String last = "";
         int weight = 0;

@@ -2,15 +2,12 @@ package io.keplerfs.files;
 
 import io.keplerfs.Consistency;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
-import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads the current version of a register. Thread-safe. */
@@ -24,18 +21,13 @@ record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, S
     CompletableFuture<RegisterValue> newest(RegisterKey key, Duration timeout) {
         return node.ownership(timeout)
                 .thenCompose(ready -> node.registers().read(key, timeout))
-                .thenCompose(result -> {
-                    if (result instanceof ReadResult.Value found
-                            && found.value().absent()
-                            && node.views().former().isHandingOver()) {
+                .thenCompose(found -> {
+                    if (found.value().absent() && node.views().former().isHandingOver()) {
                         return CompletableFuture.failedFuture(NodeContext.arriving());
-                    } else if (result instanceof ReadResult.Value found) {
-                        hintLagging(key, found.behind());
-                        seen.note(key, found.value());
-                        return CompletableFuture.completedFuture(found.value());
                     }
-                    ReadResult.Unavailable refused = (ReadResult.Unavailable) result;
-                    return CompletableFuture.failedFuture(new UnavailableException(refused.reason()));
+                    manifestCatchUp.hint(key, found.behind(), "read repair");
+                    seen.note(key, found.value());
+                    return CompletableFuture.completedFuture(found.value());
                 });
     }
 
@@ -53,12 +45,6 @@ record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, S
                                 + ManifestCommitter.name(key)
                                 + " was replaced or deleted, and its content is gone. Open the file again with"
                                 + " consistency quorum")));
-    }
-
-    private void hintLagging(RegisterKey key, List<NodeId> behind) {
-        if (!behind.isEmpty()) {
-            manifestCatchUp.hint(key, behind, "read repair");
-        }
     }
 
     /** The newest version that this node has, as an owner or as a pending write. */

@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -86,7 +88,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
         return stored(TIMEOUT)
                 .thenCompose(all -> all.size() < MAX_KEYS
                         ? commit(fresh.key().id(), version, create)
-                        : CompletableFuture.failedFuture(new PreconditionFailedException("the cluster has " + all.size()
+                        : failedFuture(new PreconditionFailedException("the cluster has " + all.size()
                                 + " access keys, which is the limit. Remove some first")))
                 .thenApply(done -> fresh.key());
     }
@@ -157,7 +159,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
             throws InvalidRequestException {
         StoredKey.checkId(id);
         return commit(id, version, current -> current.absent() ? new Change.Refuse("absent") : change.apply(current))
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                .exceptionallyCompose(failure -> failedFuture(
                         CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
                                 ? missing(id)
                                 : failure));
@@ -177,7 +179,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     private static CompletableFuture<AccessKey> keyOf(String id, RegisterValue value) {
         return value.absent()
-                ? CompletableFuture.failedFuture(missing(id))
+                ? failedFuture(missing(id))
                 : CompletableFuture.completedFuture(
                         StoredKey.fromBytes(id, value.payload()).key());
     }

@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
@@ -180,7 +182,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return calls.write(node.newId(), version -> {
             NameRules.checkBucket(name);
             return removeIfEmpty(name, version)
-                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                    .exceptionallyCompose(failure -> failedFuture(
                             CompletionFailures.unwrap(failure) instanceof NotFoundException
                                     ? new NotFoundException(
                                             "there is no bucket '" + name + "'") // without advice to create it
@@ -197,7 +199,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
                                 Optional.of(page.files().get(0).key())))
                 .thenCompose(key -> key.isEmpty()
                         ? removeEmpty(name, version)
-                        : CompletableFuture.failedFuture(new PreconditionFailedException("bucket '" + name
+                        : failedFuture(new PreconditionFailedException("bucket '" + name
                                 + "' is not empty: it holds at least '" + key.get() + "'. Delete its files first")));
     }
 
@@ -218,7 +220,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         };
         return change(name, version, remove)
                 .thenCompose(done -> missing.get()
-                        ? CompletableFuture.failedFuture(BucketCatalog.missing(name))
+                        ? failedFuture(BucketCatalog.missing(name))
                         : new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")));
     }
 
@@ -243,7 +245,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return services.buckets()
                 .require(bucket, PutOptions.DEFAULT_TIMEOUT)
                 .exceptionallyCompose(failure -> failure.getCause() instanceof NotFoundException missing
-                        ? CompletableFuture.failedFuture(missing)
+                        ? failedFuture(missing)
                         : services.buckets().requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT))
                 .thenApply(record -> record.registerOf(bucket, key));
     }
@@ -251,7 +253,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     @Override
     public CompletableFuture<List<ChunkId>> chunksAsync(String bucket, String key, long from, int limit) {
         if (from < 0 || limit < 1 || limit > MOST_CHUNKS) {
-            return CompletableFuture.failedFuture(new InvalidRequestException("chunks of " + bucket + "/" + key
+            return failedFuture(new InvalidRequestException("chunks of " + bucket + "/" + key
                     + " from index " + from + ", at most " + limit
                     + ": the index must be at least 0, and the limit 1 to "
                     + MOST_CHUNKS));

@@ -1,10 +1,14 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.common.base.Ticker;
 import com.google.common.cache.CacheBuilder;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.HybridClock;
@@ -182,8 +186,8 @@ final class FastWrites {
                 return value;
             });
             node.ifDiskHangs(stored, () -> stored.completeExceptionally(new IOException("its disk does not answer")));
-            return stored.exceptionallyCompose(failure ->
-                            CompletableFuture.failedFuture(mayBeStored(version, CompletionFailures.unwrap(failure))))
+            return stored.exceptionallyCompose(
+                            failure -> failedFuture(mayBeStored(version, CompletionFailures.unwrap(failure))))
                     .whenComplete((durable, failure) -> node.queue().wakeUp());
         });
     }
@@ -244,7 +248,7 @@ final class FastWrites {
     CompletableFuture<Void> overwritten(RegisterKey key, RegisterValue newest) {
         seen.note(key, newest);
         if (!keysWithPending.contains(key)) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         return node.store()
                 .<Void>write(tables -> {
@@ -298,8 +302,7 @@ final class FastWrites {
                         .filter(pending -> pending.id().equals(version))
                         .findFirst()
                         .map(pending -> Attempt.of(node, tables, pending, task)))
-                .thenCompose(
-                        found -> found.map(this::deliver).orElseGet(() -> CompletableFuture.completedFuture(null)));
+                .thenCompose(found -> found.map(this::deliver).orElseGet(() -> completedFuture(null)));
     }
 
     private CompletableFuture<Void> deliver(Attempt attempt) {
@@ -310,7 +313,7 @@ final class FastWrites {
                             : reupload.reupload(attempt.pending(), attempt.value())
                                     .thenCompose(reuploaded -> reuploaded
                                             .map(row -> deliver(attempt.reuploaded(row)))
-                                            .orElseGet(() -> CompletableFuture.completedFuture(null))));
+                                            .orElseGet(() -> completedFuture(null))));
         }
         return deliver(attempt, Set.of()).thenCompose(outcome -> finish(attempt, outcome));
     }
@@ -319,9 +322,9 @@ final class FastWrites {
     private CompletableFuture<Boolean> isDelivered(PendingWriteRow pending) {
         return node.registers()
                 .read(pending.key(), TIMEOUT)
-                .thenApply(result -> result instanceof ReadResult.Value found
-                        && (found.value().id().equals(pending.id())
-                                || found.value().descendsFrom(pending.id())));
+                .thenApply(ReadResult::value)
+                .thenApply(current -> current.id().equals(pending.id()) || current.descendsFrom(pending.id()))
+                .exceptionallyCompose(Futures.fallback(UnavailableException.class, false));
     }
 
     /**
@@ -335,11 +338,11 @@ final class FastWrites {
                 .thenCompose(outcome -> outcome instanceof ChangeResult.Refused refused
                         ? dropIfOverwritten(attempt.pending().key(), kept, refused.current())
                                 .thenApply(ended -> outcome)
-                        : CompletableFuture.completedFuture(outcome))
+                        : completedFuture(outcome))
                 .thenCompose(outcome -> {
                     if (!(outcome instanceof ChangeResult.Refused refused)
                             || !refused.reason().equals(mustBeKept(refused.current()))) {
-                        return CompletableFuture.completedFuture(outcome);
+                        return completedFuture(outcome);
                     }
                     Set<VersionId> more = new HashSet<>(kept);
                     more.add(refused.current().id());
@@ -361,12 +364,12 @@ final class FastWrites {
      */
     private CompletableFuture<Void> dropIfOverwritten(RegisterKey key, Set<VersionId> kept, RegisterValue current) {
         if (current.ancestors().isEmpty() || Manifest.isFast(current)) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         VersionId before = current.ancestors().get(0).id();
         return kept.contains(before)
                 ? conflicts.drop(key.bucket(), key.key(), before).thenApply(ended -> null)
-                : CompletableFuture.completedFuture(null);
+                : completedFuture(null);
     }
 
     /**
@@ -429,9 +432,9 @@ final class FastWrites {
     private CompletableFuture<Void> finish(Attempt attempt, ChangeResult outcome) {
         PendingWriteRow pending = attempt.pending();
         if (outcome instanceof ChangeResult.Unavailable unavailable) {
-            return CompletableFuture.failedFuture(new UnavailableException(unavailable.reason()));
+            return failedFuture(new UnavailableException(unavailable.reason()));
         } else if (outcome instanceof ChangeResult.Indeterminate maybe) {
-            return CompletableFuture.failedFuture(new IllegalStateException(maybe.reason()));
+            return failedFuture(new IllegalStateException(maybe.reason()));
         } else if (outcome instanceof ChangeResult.Done done) {
             reupload.confirm(done.value());
         } else if (outcome instanceof ChangeResult.Refused refused) {
@@ -445,14 +448,13 @@ final class FastWrites {
     private CompletableFuture<Void> keepAsConflict(Attempt attempt, RegisterValue winner) {
         PendingWriteRow pending = attempt.pending();
         if (attempt.value().absent()) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         return node.store()
                 .read(tables -> tables.pendingWrites(pending.key()).stream()
                         .anyMatch(stored -> stored.id().equals(pending.id())))
-                .thenCompose(stored -> stored
-                        ? conflicts.keep(pending.key(), attempt.value(), winner.id())
-                        : CompletableFuture.completedFuture(null));
+                .thenCompose(stored ->
+                        stored ? conflicts.keep(pending.key(), attempt.value(), winner.id()) : completedFuture(null));
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {

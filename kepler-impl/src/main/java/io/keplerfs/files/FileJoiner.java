@@ -12,8 +12,10 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.register.WriteFateResult.Fate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -133,25 +135,19 @@ final class FileJoiner {
     private CompletableFuture<FileInfo> earlierAttempt(
             String bucket, String key, PutOptions options, NotFoundException gone) {
         VersionId version = options.version().orElseThrow();
+        IndeterminateException unknown = new IndeterminateException(
+                gone.getMessage() + ", but an earlier attempt may have written version " + version
+                        + ". Read the target to see what it holds",
+                version);
         return buckets.require(bucket, options.timeout()).thenCompose(record -> {
             RegisterKey register = record.registerOf(bucket, key);
             return node.registers()
-                    .resolve(register, version, options.timeout())
-                    .thenCompose(result -> {
-                        if (result instanceof WriteFateResult.Resolved resolved
-                                && resolved.fate() == WriteFateResult.Fate.NEVER) {
-                            return failedFuture(gone);
-                        } else if (result instanceof WriteFateResult.Resolved resolved
-                                && resolved.current().id().equals(version)
-                                && !resolved.current().absent()) {
-                            return completedFuture(
-                                    Manifest.of(resolved.current()).info(register, version));
-                        }
-                        return failedFuture(new IndeterminateException(
-                                gone.getMessage() + ", but an earlier attempt may have written version " + version
-                                        + ". Read the target to see what it holds",
-                                version));
-                    });
+                    .resolve(register, version, BallotWindow.ANY, options.timeout())
+                    .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                    .thenCompose(resolved -> resolved.fate() == Fate.CURRENT
+                                    && !resolved.current().absent()
+                            ? completedFuture(Manifest.of(resolved.current()).info(register, version))
+                            : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown));
         });
     }
 

@@ -1,5 +1,8 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -53,7 +56,7 @@ record FileWriter(
 
     /** The last step before a commit, which can still stop it. */
     interface CommitGate {
-        CommitGate OPEN = (version, manifest) -> CompletableFuture.completedFuture(BallotWindow.ANY);
+        CommitGate OPEN = (version, manifest) -> completedFuture(BallotWindow.ANY);
 
         /** Completes with the ballots under which the manifest may be committed. */
         CompletableFuture<BallotWindow> pass(VersionId version, Manifest manifest);
@@ -78,7 +81,7 @@ record FileWriter(
     CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
         WriteCondition condition = WriteCondition.of(options);
         if (condition.isNone() || options.isRetry()) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         return versions.newest(register, options.timeout())
                 .thenCompose(current -> condition
@@ -88,7 +91,7 @@ record FileWriter(
                                         ManifestCommitter.name(register) + ": " + violation,
                                         Manifest.tokenOf(current),
                                         null)))
-                        .orElseGet(() -> CompletableFuture.completedFuture(null)));
+                        .orElseGet(() -> completedFuture(null)));
     }
 
     /** Puts a small file, which is stored within its manifest. */
@@ -127,11 +130,11 @@ record FileWriter(
     private CompletableFuture<@Nullable Void> requireRoom(RegisterKey register, int bytes, PutOptions options) {
         Store.Usage usage = node.store().usage();
         if (bytes == 0 || usage.hasRoomForNew(bytes)) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         String refused = "put " + ManifestCommitter.name(register) + ": ";
         if (options.durability() == Durability.FAST) {
-            return CompletableFuture.failedFuture(UnavailableException.noSpace(
+            return failedFuture(UnavailableException.noSpace(
                     refused + "the disk of this node is full (" + usage.freeBytes() + " bytes free, "
                             + usage.newBytesFloor()
                             + " are kept for deletes and repair), and a fast put is stored there first. Delete files, add disk, or ask another node",
@@ -141,8 +144,8 @@ record FileWriter(
         return new DiskUsageRpc(node.rpc())
                 .full(owners.owners())
                 .thenCompose(full -> full.isEmpty() || owners.isMajority(owner -> !full.contains(owner))
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(UnavailableException.noSpace(
+                        ? completedFuture(null)
+                        : failedFuture(UnavailableException.noSpace(
                                 refused + "the disks of " + full.size() + " of its "
                                         + owners.owners().size()
                                         + " owners are full. Delete files, or add disks or nodes",

@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.register.Change;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.RegisterValue;
@@ -95,7 +97,7 @@ final class FormerClusterFiles {
             idleNanos = started;
         }
         if (!isHandingOver || (!isMember() && started - idleNanos < PATIENCE.toNanos())) {
-            return CompletableFuture.completedFuture(false);
+            return completedFuture(false);
         }
         return node.loop()
                 .onLoop(node.store()
@@ -110,7 +112,7 @@ final class FormerClusterFiles {
                         lastPageNanos = now;
                         return handOver(left.page().get()).thenApply(done -> true);
                     }
-                    return CompletableFuture.completedFuture(false);
+                    return completedFuture(false);
                 });
     }
 
@@ -174,7 +176,7 @@ final class FormerClusterFiles {
         }
         // An unfinished upload in parts ends with its cluster, and its sender begins anew.
         return value.absent() || PartUploadName.isRecord(key) || PartUploadName.isPart(key)
-                ? CompletableFuture.completedFuture(null)
+                ? completedFuture(null)
                 : writeIfNew(key, value.payload());
     }
 

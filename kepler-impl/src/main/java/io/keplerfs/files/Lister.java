@@ -64,16 +64,16 @@ final class Lister {
         });
     }
 
-    private CompletableFuture<ListResult.Page> entries(
+    private CompletableFuture<ListResult> entries(
             String bucket, BucketRecord record, ListOptions options, String after, int limit) {
         Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
         return options.consistency() == Consistency.LOCAL
                 ? node.read(tables -> local(tables, bucket, record, fold, after, limit))
-                : node.listSummaries(bucket, record.shards(), fold, after, limit, PutOptions.DEFAULT_TIMEOUT);
+                : node.list(bucket, record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** Lists what this node has: its own copies and its pending writes. */
-    private static ListResult.Page local(
+    private static ListResult local(
             Store.Snapshot tables, String bucket, BucketRecord record, Fold fold, String after, int limit) {
         List<PendingWriteRow> allPending = tables.pendingWrites(bucket);
         // A pending delete may be of the one key that stands for a folder. Then every key is looked at.
@@ -101,6 +101,6 @@ final class Lister {
         // Deleted keys are left out of the page, but they count as progress.
         return entries.isEmpty() && more
                 ? local(tables, bucket, record, fold, last, limit)
-                : new ListResult.Page(entries, more);
+                : new ListResult(entries, more);
     }
 }

@@ -1,8 +1,12 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.base.Preconditions;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ReadResult;
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.register.Registers;
+import io.keplerfs.register.Registers.OfferResult;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -35,7 +39,7 @@ final class ManifestCatchUp {
     /** Records durably that these owners lack the newest value. Thread-safe. */
     CompletableFuture<Void> hint(RegisterKey key, Collection<NodeId> owners, String reason) {
         if (owners.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+            return completedFuture(null);
         }
         byte[] id = new WireWriter().register(key).toBytes();
         long epoch = node.views().ownership().map(o -> o.newest().epoch()).orElse(0L);
@@ -49,25 +53,22 @@ final class ManifestCatchUp {
         RegisterKey key = new WireReader(task.id()).register();
         // This node's own copy may be older than the value that the owner lacks.
         return node.readRegister(key)
-                .thenCompose(found -> found.ballot().isZero()
-                        ? CompletableFuture.completedFuture(null)
-                        : offer(key, found, task.target()));
+                .thenCompose(
+                        found -> found.ballot().isZero() ? completedFuture(null) : offer(key, found, task.target()));
     }
 
     /** An owner refuses if it has promised a later ballot. A full round gets past a ballot that was never completed. */
-    private CompletableFuture<Void> offer(RegisterKey key, ReadResult.Value found, NodeId target) {
-        return node.registers()
+    private CompletableFuture<Void> offer(RegisterKey key, ReadResult found, NodeId target) {
+        Registers registers = node.registers();
+        return registers
                 .offer(key, found.ballot(), found.value(), target, TIMEOUT)
-                .thenCompose(taken -> taken
-                        ? CompletableFuture.completedFuture(null)
-                        : node.registers()
-                                .resolve(key, RegisterValue.NONE.id(), TIMEOUT)
-                                .thenCompose(ManifestCatchUp::retryLater));
-    }
-
-    /** The new round may have missed the target. So the task is retried, with the new ballot. */
-    private static CompletableFuture<Void> retryLater(WriteFateResult result) {
-        return CompletableFuture.failedFuture(
-                new IllegalStateException("the owner had promised something newer: " + result));
+                .thenCompose(offered -> {
+                    CompletableFuture<?> round = offered == OfferResult.REFUSED
+                            ? registers.writeAgain(key, BallotWindow.ANY, TIMEOUT)
+                            : completedFuture(null);
+                    // A new round may have missed the target. So the task is retried, with the new ballot.
+                    return round.thenRun(
+                            () -> Preconditions.checkState(offered == OfferResult.TAKEN, "offer %s", offered));
+                });
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.Durability;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
@@ -56,16 +58,16 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
     private CompletableFuture<ChangeResult.Done> finish(RegisterKey key, VersionId version, ChangeResult outcome) {
         if (outcome instanceof ChangeResult.Done done) {
             return hintMissing(key, done)
-                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notRecorded(version, failure)))
+                    .exceptionallyCompose(failure -> failedFuture(notRecorded(version, failure)))
                     .thenApply(hinted -> done);
         } else if (outcome instanceof ChangeResult.Refused refused) {
-            return CompletableFuture.failedFuture(new PreconditionFailedException(
+            return failedFuture(new PreconditionFailedException(
                     name(key) + ": " + refused.reason(), storedToken(key, refused.current()), null));
         } else if (outcome instanceof ChangeResult.Unavailable unavailable) {
-            return CompletableFuture.failedFuture(new UnavailableException(unavailable.reason()));
+            return failedFuture(new UnavailableException(unavailable.reason()));
         }
         ChangeResult.Indeterminate maybe = (ChangeResult.Indeterminate) outcome;
-        return CompletableFuture.failedFuture(new IndeterminateException(maybe.reason(), version));
+        return failedFuture(new IndeterminateException(maybe.reason(), version));
     }
 
     /** Owners that are down get a hint before the caller is told, slow ones only if they never answer. */

@@ -1,6 +1,7 @@
 package io.keplerfs.files;
 
-import com.google.common.base.Preconditions;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
@@ -34,7 +35,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The parts of a node that file operations use.
@@ -108,20 +108,17 @@ public record NodeContext(
     }
 
     /** Reads a register from a majority, for background work. Fails so that the queue backs off. Thread-safe. */
-    CompletableFuture<ReadResult.Value> readRegister(RegisterKey key) {
-        return registers.read(key, BACKGROUND_TIMEOUT).thenApply(result -> answer(ReadResult.Value.class, result));
+    CompletableFuture<ReadResult> readRegister(RegisterKey key) {
+        return registers.read(key, BACKGROUND_TIMEOUT).exceptionallyCompose(NodeContext::backOff);
     }
 
     /** The same with a full round, after which no message with a lower ballot can commit the write any more. */
-    CompletableFuture<WriteFateResult.Resolved> resolve(RegisterKey key, VersionId write, BallotWindow window) {
-        return registers
-                .resolve(key, write, window, BACKGROUND_TIMEOUT)
-                .thenApply(result -> answer(WriteFateResult.Resolved.class, result));
+    CompletableFuture<WriteFateResult> resolve(RegisterKey key, VersionId write, BallotWindow window) {
+        return registers.resolve(key, write, window, BACKGROUND_TIMEOUT).exceptionallyCompose(NodeContext::backOff);
     }
 
-    private static <T> T answer(Class<T> success, Object result) {
-        Preconditions.checkState(success.isInstance(result), "too few owners answer: %s", result);
-        return success.cast(result);
+    private static <T> CompletableFuture<T> backOff(Throwable failure) {
+        return failedFuture(new IllegalStateException(failure));
     }
 
     /** Works on this node's live registers in the buckets with this prefix, some at a time and on the loop. */
@@ -140,7 +137,7 @@ public record NodeContext(
     /** Reads the tables of this node. Fails with {@link UnavailableException}. Thread-safe. */
     <T> CompletableFuture<T> read(Function<Store.Snapshot, T> query) {
         CompletableFuture<T> found = store.read(query)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                .exceptionallyCompose(failure -> failedFuture(
                         CompletionFailures.unwrap(failure) instanceof IOException broken
                                 ? new UnavailableException(
                                         "this node cannot read its disk: " + broken.getMessage(), broken)
@@ -185,42 +182,33 @@ public record NodeContext(
                 .thenCompose(ownership -> chunkHandoff.fetcher().fetch(chunk, pin, offset, length, verify, ownership));
     }
 
-    /** One page of the registers in a bucket, with payloads. Fails with {@link UnavailableException}. Thread-safe. */
-    CompletableFuture<ListResult.Page> list(
-            String bucket, int shards, String prefix, String after, String delimiter, int limit, Duration timeout) {
-        return page(
-                timeout,
-                () -> registers.list(bucket, shards, new Fold(prefix, delimiter), after, limit, true, timeout));
-    }
-
-    /** As {@link #list}, but with the summaries of the payloads only. */
-    CompletableFuture<ListResult.Page> listSummaries(
-            String bucket, int shards, Fold fold, String after, int limit, Duration timeout) {
-        return page(timeout, () -> registers.list(bucket, shards, fold, after, limit, false, timeout));
-    }
-
-    private CompletableFuture<ListResult.Page> page(Duration timeout, Supplier<CompletableFuture<ListResult>> listing) {
+    /** One page of the registers in a bucket, see {@link Registers#list}. Thread-safe. */
+    CompletableFuture<ListResult> list(
+            String bucket, int shards, Fold fold, String after, int limit, boolean withPayload, Duration timeout) {
         return ownership(timeout)
-                .thenCompose(known ->
-                        views.former().isHandingOver() ? CompletableFuture.failedFuture(arriving()) : listing.get())
-                .thenCompose(result -> result instanceof ListResult.Page page
-                        ? CompletableFuture.completedFuture(page)
-                        : CompletableFuture.failedFuture(
-                                new UnavailableException(((ListResult.Unavailable) result).reason())));
+                .thenCompose(known -> views.former().isHandingOver()
+                        ? failedFuture(arriving())
+                        : registers.list(bucket, shards, fold, after, limit, withPayload, timeout));
+    }
+
+    /** One page of a reserved bucket with the default number of shards, with payloads. */
+    CompletableFuture<ListResult> listRecords(String bucket, String prefix, String after, int limit, Duration timeout) {
+        return list(bucket, BucketRecord.DEFAULT_SHARDS, new Fold(prefix, ""), after, limit, true, timeout);
     }
 
     /** All registers of a reserved bucket with one shard, with payloads. The timeout is for each page. Thread-safe. */
     CompletableFuture<List<ListResult.Entry>> listAll(String bucket, Duration timeout) {
-        return listRest(bucket, new ArrayList<>(), timeout);
+        return listRest(bucket, "", new ArrayList<>(), timeout);
     }
 
     private CompletableFuture<List<ListResult.Entry>> listRest(
-            String bucket, List<ListResult.Entry> found, Duration timeout) {
-        String after = found.isEmpty() ? "" : found.get(found.size() - 1).key();
-        return list(bucket, 1, "", after, "", ListOptions.MAX_PAGE_SIZE, timeout)
+            String bucket, String after, List<ListResult.Entry> found, Duration timeout) {
+        return list(bucket, 1, new Fold("", ""), after, ListOptions.MAX_PAGE_SIZE, true, timeout)
                 .thenCompose(page -> {
                     found.addAll(page.entries());
-                    return page.more() ? listRest(bucket, found, timeout) : CompletableFuture.completedFuture(found);
+                    return page.more()
+                            ? listRest(bucket, page.next().orElseThrow(), found, timeout)
+                            : CompletableFuture.completedFuture(found);
                 });
     }
 

@@ -95,9 +95,7 @@ record PartUploadRecords(
         return buckets.requireEvenDeleted(name.bucket(), timeout)
                 .thenCompose(bucket -> node.registers()
                         .resolve(bucket.registerOf(name.bucket(), name.key()), attempt.version(), later, timeout))
-                .thenCompose(result -> result instanceof WriteFateResult.Resolved resolved
-                        ? conclude(name, record, resolved.fate(), timeout)
-                        : failedFuture(new UnavailableException("not yet")))
+                .thenCompose(resolved -> conclude(name, record, resolved.fate(), timeout))
                 .exceptionallyCompose(notNow -> node.loop().elapsed(LOOK_AGAIN));
     }
 
@@ -163,14 +161,8 @@ record PartUploadRecords(
     /** Lists the uploads that are not done. */
     CompletableFuture<PartUploadPage> list(String bucket, ListOptions options) {
         String records = PartUploadName.RECORDS + bucket;
-        return node.list(
-                        records,
-                        BucketRecord.DEFAULT_SHARDS,
-                        options.prefix(),
-                        options.after().orElse(""),
-                        "",
-                        options.pageSize(),
-                        PutOptions.DEFAULT_TIMEOUT)
+        String after = options.after().orElse("");
+        return node.listRecords(records, options.prefix(), after, options.pageSize(), PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(page -> new PartUploadPage(
                         page.entries().stream()
                                 .map(entry -> info(

@@ -135,8 +135,7 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     private CompletableFuture<Void> forEachAfter(
             String after, PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
         String bucket = PartUploadName.PARTS + name.bucket();
-        return lister.inTurn(() ->
-                        node.list(bucket, BucketRecord.DEFAULT_SHARDS, name.id(), after, "", Lister.BATCH, timeout))
+        return lister.inTurn(() -> node.listRecords(bucket, name.id(), after, Lister.BATCH, timeout))
                 .thenCompose(page -> node.loop()
                         .forEach(
                                 page.entries(),

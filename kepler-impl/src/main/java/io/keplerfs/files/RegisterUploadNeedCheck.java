@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
@@ -20,7 +22,7 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     public CompletableFuture<Verdict> judge(Pin pin) {
         return node.store()
                 .read(tables -> neededHere(tables).test(pin.upload()))
-                .thenCompose(here -> here ? CompletableFuture.completedFuture(Verdict.UNKNOWN) : ask(pin))
+                .thenCompose(here -> here ? completedFuture(Verdict.UNKNOWN) : ask(pin))
                 .exceptionally(unknown -> Verdict.UNKNOWN);
     }
 
@@ -32,9 +34,8 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     /** Most uploads are needed, and a read proves that without an fsync. */
     private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
         return node.readRegister(key)
-                .thenCompose(found -> Manifest.isOf(found.value(), upload)
-                        ? CompletableFuture.completedFuture(Verdict.NEEDED)
-                        : resolve(key, upload));
+                .thenCompose(found ->
+                        Manifest.isOf(found.value(), upload) ? completedFuture(Verdict.NEEDED) : resolve(key, upload));
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
@@ -42,7 +43,7 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
                 upload, node.limits().longestUpload(), node.loop().time().millis());
         return node.resolve(key, upload, window)
                 .thenCompose(resolved -> Manifest.isOf(resolved.current(), upload)
-                        ? CompletableFuture.completedFuture(true)
+                        ? completedFuture(true)
                         : conflicts.keepsUpload(key, upload))
                 .thenApply(needed -> needed ? Verdict.NEEDED : Verdict.NOT_NEEDED);
     }

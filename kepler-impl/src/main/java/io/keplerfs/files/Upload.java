@@ -70,8 +70,8 @@ final class Upload {
 
     /** Pins chunks that the cluster has already. Completes with those that too few of their owners hold. Thread-safe. */
     CompletableFuture<List<ChunkRef>> pinStored(List<ChunkRef> chunks) {
-        return withOwnership(ownership -> new StoredChunkPins(node.loop(), node.rpc(), options.durability(), ownership)
-                        .pin(chunks, pin)
+        return withOwnership(ownership -> new StoredChunkPins(node.loop(), node.rpc())
+                        .pin(chunks, pin, options.durability(), ownership)
                         .thenApply(writes -> noteDurable(chunks, writes)))
                 .thenCompose(tooFewCopies -> tooFewCopies);
     }

@@ -2,19 +2,17 @@ package io.keplerfs.register;
 
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterAnswer.Behind;
-import io.keplerfs.register.RegisterAnswer.Denial;
 import io.keplerfs.register.RegisterAnswer.Stale;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -23,27 +21,11 @@ import org.jspecify.annotations.Nullable;
  * Sends requests to the owners of a register and collects their answers. It also passes on what the answers say about
  * stages, and computes pauses and timeouts. Confined to the loop.
  */
-final class AcceptorClient {
+record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roundTimeout) {
     /** First pause after losing a race, about one round trip on a local network. It doubles with each further one. */
     private static final Duration FIRST_PAUSE = Duration.ofMillis(4);
 
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
-
-    private final Loop loop;
-    private final Rpc rpc;
-    private final OwnerLookup ownerLookup;
-    private final Duration roundTimeout;
-
-    AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roundTimeout) {
-        this.loop = loop;
-        this.rpc = rpc;
-        this.ownerLookup = ownerLookup;
-        this.roundTimeout = roundTimeout;
-    }
-
-    Loop loop() {
-        return loop;
-    }
 
     NodeId self() {
         return rpc.self();
@@ -87,17 +69,7 @@ final class AcceptorClient {
     void askAll(RegisterRequest request, long deadline, Round round) {
         Message message = request.encode();
         for (NodeId owner : round.ownerSets().owners()) {
-            ask(owner, message, deadline, (answer, failure) -> tell(round, owner, answer, failure));
-        }
-    }
-
-    static void tell(Round round, NodeId owner, @Nullable RegisterAnswer answer, @Nullable Throwable failure) {
-        if (answer == null) {
-            round.failed(owner, describe(failure), isCertainlyUndelivered(failure));
-        } else if (answer instanceof Denial denial) {
-            round.denied(owner, denial);
-        } else {
-            round.answered(owner, answer);
+            ask(owner, message, deadline, (answer, failure) -> round.add(owner, answer, failure));
         }
     }
 
@@ -108,29 +80,15 @@ final class AcceptorClient {
             long deadline,
             BiConsumer<@Nullable RegisterAnswer, @Nullable Throwable> action) {
         Message own = new Message(request.head().duplicate(), request.body());
-        loop.when(rpc.call(owner, Lane.CONTROL, own, timeout(deadline)), (message, failure) -> {
-            if (message == null) {
-                action.accept(null, failure);
-                return;
+        CompletableFuture<Message> call = rpc.call(owner, Lane.CONTROL, own, timeout(deadline));
+        loop.when(call.thenApply(message -> RegisterAnswer.read(new WireReader(message.head()))), (answer, failure) -> {
+            if (answer instanceof Stale stale) {
+                ownerLookup.peerIsAhead(owner, stale.stage());
+            } else if (answer instanceof Behind behind) {
+                ownerLookup.peerIsBehind(owner, behind.stage());
             }
-            RegisterAnswer answer;
-            try {
-                answer = RegisterAnswer.read(new WireReader(message.head()));
-            } catch (MalformedMessageException malformed) {
-                action.accept(null, malformed);
-                return;
-            }
-            tellStage(owner, answer);
-            action.accept(answer, null);
+            action.accept(answer, failure);
         });
-    }
-
-    private void tellStage(NodeId owner, RegisterAnswer answer) {
-        if (answer instanceof Stale stale) {
-            ownerLookup.peerIsAhead(owner, stale.stage());
-        } else if (answer instanceof Behind behind) {
-            ownerLookup.peerIsBehind(owner, behind.stage());
-        }
     }
 
     private Duration timeout(long deadline) {
@@ -159,15 +117,5 @@ final class AcceptorClient {
         }
         loop.schedule(Duration.ofNanos(pause), task);
         return true;
-    }
-
-    private static boolean isCertainlyUndelivered(@Nullable Throwable failure) {
-        return failure instanceof TransportException transport && !transport.maybeDelivered();
-    }
-
-    private static String describe(@Nullable Throwable failure) {
-        return failure == null || failure.getMessage() == null
-                ? "did not answer"
-                : "did not answer: " + failure.getMessage();
     }
 }

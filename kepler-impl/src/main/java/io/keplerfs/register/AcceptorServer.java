@@ -9,10 +9,10 @@ import io.keplerfs.register.RegisterRequest.Prepare;
 import io.keplerfs.register.RegisterRequest.Query;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
+import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
@@ -25,55 +25,37 @@ import org.jspecify.annotations.Nullable;
  * Answers register requests of other nodes from this node's store. Every request is one transaction, which also checks
  * the ownership stage. The answer is sent after the transaction is durable. Requests that arrive together share the
  * group commit of the store. Thread-safe.
+ *
+ * @param listener is told of every write that this owner replaces by another
  */
-public final class AcceptorServer {
+public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, ReplacedValueListener listener) {
     /** Values up to this size are accepted on a full disk: tombstones, leases and manifests of small uploads. */
     private static final int SMALL_BYTES = 512;
-
-    private final Rpc rpc;
-    private final Store store;
-    private final OwnershipStageGate gate;
-    private final ReplacedValueListener replacedValueListener;
 
     public AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate) {
         this(rpc, store, gate, ReplacedValueListener.IGNORED);
     }
 
-    /** @param replacedValueListener is told of every write that this owner replaces by another */
-    public AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, ReplacedValueListener replacedValueListener) {
-        this.replacedValueListener = replacedValueListener;
-        this.rpc = rpc;
-        this.store = store;
-        this.gate = gate;
-    }
-
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
         for (MessageKind kind : List.of(MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST)) {
-            rpc.serve(kind, (from, head, body, responder) -> handle(from, kind, head, responder));
+            rpc.answer(kind, (from, head, body) -> handle(from, kind, head));
         }
     }
 
-    private void handle(NodeId from, MessageKind kind, WireReader head, Transport.Responder responder) {
-        RegisterRequest request;
-        CompletableFuture<RegisterAnswer> answer;
+    private CompletableFuture<Message> handle(NodeId from, MessageKind kind, WireReader head) {
         try {
-            request = RegisterRequest.read(kind, head);
-            answer = answer(request);
+            RegisterRequest request = RegisterRequest.read(kind, head);
+            return answer(request).thenApply(answer -> {
+                if (answer instanceof Behind) {
+                    gate.peerIsAhead(from, request.stage());
+                }
+                return answer.encode();
+            });
         } catch (MalformedMessageException malformed) {
-            responder.respond(new Unfit("malformed " + kind + ": " + malformed.getMessage()).encode());
-            return;
+            return CompletableFuture.completedFuture(
+                    new Unfit("malformed " + kind + ": " + malformed.getMessage()).encode());
         }
-        answer.whenComplete((done, failure) -> {
-            if (failure != null) {
-                responder.fail(kind + " failed in the store of " + rpc.self() + ": " + failure);
-                return;
-            }
-            if (done instanceof Behind) {
-                gate.peerIsAhead(from, request.stage());
-            }
-            responder.respond(done.encode());
-        });
     }
 
     private CompletableFuture<RegisterAnswer> answer(RegisterRequest request) {
@@ -137,7 +119,7 @@ public final class AcceptorServer {
             RegisterValue before = RegisterValue.decode(row.value());
             RegisterValue after = RegisterValue.decode(next.value());
             if (!before.id().equals(after.id())) {
-                replacedValueListener.replaced(transaction, row.key(), before, after);
+                listener.replaced(transaction, row.key(), before, after);
             }
         }
     }

@@ -1,8 +1,10 @@
 package io.keplerfs.register;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -10,6 +12,18 @@ import java.util.concurrent.CompletionStage;
  * and the answers of the owners.
  */
 public sealed interface ChangeResult {
+    /** Why the write is not done. Empty if it is. */
+    default String reason() {
+        return "";
+    }
+
+    /** Fails as unavailable unless the write is done. For a change that keeps the value, and so leaves no doubt. */
+    default CompletableFuture<Done> requireDone() {
+        return this instanceof Done done
+                ? CompletableFuture.completedFuture(done)
+                : CompletableFuture.failedFuture(new UnavailableException(reason()));
+    }
+
     /**
      * The write happened. A majority of every set of owners has it on disk.
      *

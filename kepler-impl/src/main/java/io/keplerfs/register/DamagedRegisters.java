@@ -1,5 +1,7 @@
 package io.keplerfs.register;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.loop.Loop;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -20,23 +22,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>See docs/decisions/020-damaged-registers.md.
  */
-public final class DamagedRegisters {
+public record DamagedRegisters(Loop loop, Store store, Registers registers) {
     private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
     /** The search reads the whole table. It finds nothing new while too few other owners answer. */
     private static final Duration AFTER_FAILURE = Duration.ofMinutes(5);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(DamagedRegisters.class);
-
-    private final Loop loop;
-    private final Store store;
-    private final Registers registers;
-
-    public DamagedRegisters(Loop loop, Store store, Registers registers) {
-        this.loop = loop;
-        this.store = store;
-        this.registers = registers;
-    }
 
     /** Starts to look for them. Call once, on the loop. */
     public void start() {
@@ -52,13 +44,13 @@ public final class DamagedRegisters {
 
     private CompletableFuture<Boolean> replace(List<RegisterRow> replacements) {
         if (replacements.isEmpty()) {
-            return CompletableFuture.completedFuture(true);
+            return completedFuture(true);
         }
         RegisterRow found = replacements.get(0);
         byte[] memory = WriteHistory.lost(found.promised().time()).encode();
         RegisterRow row = new RegisterRow(found.key(), found.promised(), found.accepted(), found.value(), memory);
         return writeAgain(row)
-                .thenCompose(written -> written ? store.replaceDamaged(row) : CompletableFuture.completedFuture(false))
+                .thenCompose(written -> written ? store.replaceDamaged(row) : completedFuture(false))
                 .thenCompose(replaced -> {
                     if (replaced) {
                         log.warn("replaced the damaged row of register {}; check the disk", row.key());
@@ -79,11 +71,8 @@ public final class DamagedRegisters {
      */
     private CompletableFuture<Boolean> writeAgain(RegisterRow row) {
         if (BallotFloor.isFloor(row.key())) {
-            return CompletableFuture.completedFuture(true);
+            return completedFuture(true);
         }
-        BallotWindow above = BallotWindow.from(row.promised().time());
-        return registers
-                .resolve(row.key(), RegisterValue.NONE.id(), above, TIMEOUT)
-                .thenApply(WriteFateResult.Resolved.class::isInstance);
+        return registers.writeAgain(row.key(), BallotWindow.from(row.promised().time()), TIMEOUT);
     }
 }

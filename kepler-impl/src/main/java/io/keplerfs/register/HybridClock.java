@@ -135,11 +135,8 @@ public final class HybridClock {
             waiting.completeExceptionally(new UnavailableException(
                     closed ? "this node is closed" : "this node has not joined a cluster yet"));
         } else {
-            loop.schedule(
-                    LONGEST_WRITE,
-                    () -> waiting.completeExceptionally(
-                            new UnavailableException("this node's store has not answered for "
-                                    + LONGEST_WRITE.toSeconds() + " s, check its disk")));
+            String hangs = "this node's store has not answered for " + LONGEST_WRITE.toSeconds() + " s, check its disk";
+            loop.schedule(LONGEST_WRITE, () -> waiting.completeExceptionally(new UnavailableException(hangs)));
             loop.when(reserve(), (stored, failure) -> {
                 if (failure == null) {
                     complete(waiting);

@@ -4,22 +4,16 @@ import io.keplerfs.spi.Ballot;
 import java.util.List;
 import java.util.Optional;
 
-/** The result of listing keys. */
-public sealed interface ListResult {
-    /**
-     * Keys that have a value, in byte order, without tombstones.
-     *
-     * @param more whether there may be keys above the last entry. False is certain
-     */
-    record Page(List<Entry> entries, boolean more) implements ListResult {
-        /** The key after which the next page begins. Empty on the last page. */
-        public Optional<String> next() {
-            return more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty();
-        }
+/**
+ * One page of the keys that have a value, in byte order, without tombstones.
+ *
+ * @param more whether there may be keys above the last entry. False is certain
+ */
+public record ListResult(List<Entry> entries, boolean more) {
+    /** The key after which the next page begins. Empty on the last page. */
+    public Optional<String> next() {
+        return more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty();
     }
-
-    /** Too few owners of a shard answered. */
-    record Unavailable(String reason) implements ListResult {}
 
     /**
      * One listed key or folder.
@@ -28,5 +22,5 @@ public sealed interface ListResult {
      * @param value the value. Its payload ends with the {@link Summary}, unless the caller asked for all of it.
      *     {@link RegisterValue#NONE} for a folder
      */
-    record Entry(String key, Ballot accepted, RegisterValue value) {}
+    public record Entry(String key, Ballot accepted, RegisterValue value) {}
 }

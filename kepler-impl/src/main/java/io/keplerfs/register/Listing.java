@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.register.ListResult.Entry;
 import io.keplerfs.register.RegisterAnswer.Row;
 import io.keplerfs.register.RegisterAnswer.Rows;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -124,7 +126,7 @@ final class Listing {
     }
 
     private void fail(String why) {
-        result.complete(new ListResult.Unavailable(
+        result.completeExceptionally(new UnavailableException(
                 "listing of " + task.bucket() + "/" + task.fold().prefix() + "*: " + why));
     }
 
@@ -258,7 +260,7 @@ final class Listing {
                 boolean alreadyShown = !key.folder.isEmpty() && key.folder.equals(shown);
                 if (key.isLive() && !alreadyShown) {
                     if (entries.size() == task.limit()) {
-                        result.complete(new ListResult.Page(entries, true));
+                        result.complete(new ListResult(entries, true));
                         return;
                     }
                     entries.add(key.entry());
@@ -278,7 +280,7 @@ final class Listing {
 
         private void continueFrom(@Nullable String from, boolean foldsNext) {
             if (from == null || entries.size() == task.limit()) {
-                result.complete(new ListResult.Page(entries, from != null));
+                result.complete(new ListResult(entries, from != null));
             } else {
                 after = from;
                 foldsNow = foldsNext;
@@ -311,12 +313,8 @@ final class Listing {
         /** Returns the owners that must be asked for this key by name. Call it once. */
         List<NodeId> ownersToAskByName(List<NodeId> asked) {
             incomplete = !listedBy.containsAll(asked);
-            if (incomplete && !folder.isEmpty()) {
-                return asked;
-            }
-            return incomplete
-                    ? asked.stream().filter(node -> !listedBy.contains(node)).toList()
-                    : List.of();
+            Predicate<NodeId> toldNoBallot = node -> !folder.isEmpty() || !listedBy.contains(node);
+            return incomplete ? asked.stream().filter(toldNoBallot).toList() : List.of();
         }
 
         /** A key that is shown itself was listed with its payload, so only a newer delete matters. */

@@ -23,26 +23,20 @@ final class PromiseCache {
     private static final long MAX_BYTES = 16 << 20;
 
     /**
-     * @param made when the entry was made, on the nanosecond clock of the loop
-     * @param bytes size of the payload
-     */
-    private record Entry(OwnerSets ownerSets, Ballot ballot, RegisterValue value, long made, int bytes) {}
-
-    /**
      * A promised ballot.
      *
      * @param value the value that every owner of the majority had accepted when it promised
+     * @param made when the promise was cached, on the nanosecond clock of the loop
      */
-    record Promise(Ballot ballot, RegisterValue value) {}
+    record Promise(OwnerSets ownerSets, Ballot ballot, RegisterValue value, long made) {}
 
-    private final Map<RegisterKey, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<RegisterKey, Promise> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
 
     void put(RegisterKey key, OwnerSets ownerSets, Ballot ballot, RegisterValue value, long now) {
         remove(key);
-        int size = value.payload().length;
-        entries.put(key, new Entry(ownerSets, ballot, value, now, size));
-        bytes += size;
+        entries.put(key, new Promise(ownerSets, ballot, value, now));
+        bytes += value.payload().length;
         while (entries.size() > MAX_ENTRIES || bytes > MAX_BYTES) {
             remove(entries.keySet().iterator().next());
         }
@@ -53,18 +47,14 @@ final class PromiseCache {
      * it.
      */
     Optional<Promise> take(RegisterKey key, OwnerSets ownerSets, long now) {
-        Entry entry = remove(key);
-        if (entry == null || now - entry.made() > LIFETIME.toNanos()) {
-            return Optional.empty();
-        }
-        return entry.ownerSets().equals(ownerSets)
-                ? Optional.of(new Promise(entry.ballot(), entry.value()))
-                : Optional.empty();
+        return Optional.ofNullable(remove(key))
+                .filter(promise -> now - promise.made() <= LIFETIME.toNanos())
+                .filter(promise -> promise.ownerSets().equals(ownerSets));
     }
 
-    private @Nullable Entry remove(RegisterKey key) {
-        Entry entry = entries.remove(key);
-        bytes -= entry == null ? 0 : entry.bytes();
+    private @Nullable Promise remove(RegisterKey key) {
+        Promise entry = entries.remove(key);
+        bytes -= entry == null ? 0 : entry.value().payload().length;
         return entry;
     }
 }

@@ -4,17 +4,11 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 
-/** The result of reading a register. */
-public sealed interface ReadResult {
-    /**
-     * The newest value that a majority of the owners has, or a newer one.
-     *
-     * @param value {@link RegisterValue#NONE} if the register was never written
-     * @param ballot the ballot under which the value is accepted
-     * @param behind owners that reported an older value and may need repair
-     */
-    record Value(RegisterValue value, Ballot ballot, List<NodeId> behind) implements ReadResult {}
-
-    /** Too few owners answered. */
-    record Unavailable(String reason) implements ReadResult {}
-}
+/**
+ * The newest value that a majority of the owners has, or a newer one.
+ *
+ * @param value {@link RegisterValue#NONE} if the register was never written
+ * @param ballot the ballot under which the value is accepted
+ * @param behind owners that reported an older value and may need repair
+ */
+public record ReadResult(RegisterValue value, Ballot ballot, List<NodeId> behind) {}

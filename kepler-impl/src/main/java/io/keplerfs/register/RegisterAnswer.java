@@ -27,7 +27,7 @@ sealed interface RegisterAnswer {
     default Message encode() {
         WireWriter out = new WireWriter();
         write(out);
-        return Message.of(out.toBuffer());
+        return out.toMessage();
     }
 
     static RegisterAnswer read(WireReader in) {

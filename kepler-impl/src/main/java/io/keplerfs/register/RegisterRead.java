@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterAnswer.Found;
 import io.keplerfs.register.RegisterRequest.Query;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,23 +32,18 @@ final class RegisterRead {
     private final PlantedRegisterBug plantedBug;
     private final RegisterKey key;
     private final long deadline;
-    private final Supplier<RegisterWrite> finisher;
+    private final RegisterWrite finisher;
     private final CompletableFuture<ReadResult> result = new CompletableFuture<>();
     private int attempts;
 
-    /** @param finisher makes a write that keeps the current value */
+    /** @param finisher a write that keeps the current value. The read has its key and deadline */
     RegisterRead(
-            AcceptorClient acceptors,
-            FastestOwners fastest,
-            PlantedRegisterBug plantedBug,
-            RegisterKey key,
-            long deadline,
-            Supplier<RegisterWrite> finisher) {
+            AcceptorClient acceptors, FastestOwners fastest, PlantedRegisterBug plantedBug, RegisterWrite finisher) {
         this.acceptors = acceptors;
         this.fastest = fastest;
         this.plantedBug = plantedBug;
-        this.key = key;
-        this.deadline = deadline;
+        this.key = finisher.task().key();
+        this.deadline = finisher.task().deadline();
         this.finisher = finisher;
     }
 
@@ -60,15 +55,13 @@ final class RegisterRead {
     private void attempt() {
         OwnerSets ownerSets = acceptors.ownersOf(key);
         String unavailable = acceptors.whyUnavailable(ownerSets, false);
-        if (unavailable != null) {
-            if (ownerSets.equals(OwnerSets.UNKNOWN)) {
-                retryLater(unavailable);
-            } else {
-                fail(unavailable);
-            }
-            return;
+        if (unavailable == null) {
+            new Queries(ownerSets).start();
+        } else if (ownerSets.equals(OwnerSets.UNKNOWN)) {
+            retryLater(unavailable);
+        } else {
+            fail(unavailable);
         }
-        new Queries(ownerSets).start();
     }
 
     /** One round of queries: first to the fastest majority, then to the other owners if that decides nothing. */
@@ -98,15 +91,11 @@ final class RegisterRead {
         private void ask(NodeId owner, boolean withValue) {
             unasked.remove(owner);
             acceptors.ask(owner, new Query(ownerSets.stage(), key, withValue).encode(), deadline, (answer, failure) -> {
-                AcceptorClient.tell(round, owner, answer, failure);
+                round.add(owner, answer, failure);
                 if (!round.isOver() && round.waiting().size() == unasked.size()) {
                     askOthers();
                 }
             });
-        }
-
-        private void askOthers() {
-            List.copyOf(unasked).forEach(owner -> ask(owner, false));
         }
 
         private void ended(Round over) {
@@ -115,6 +104,10 @@ final class RegisterRead {
                 fastest.remember(ownerSets, over.acked());
             }
             decided(over);
+        }
+
+        private void askOthers() {
+            List.copyOf(unasked).forEach(owner -> ask(owner, false));
         }
     }
 
@@ -155,7 +148,7 @@ final class RegisterRead {
     private void take(Map<NodeId, Found> found, Ballot newest) {
         List<NodeId> holders = new ArrayList<>();
         List<NodeId> behind = new ArrayList<>();
-        found.forEach((owner, answer) -> (holds(answer, newest) ? holders : behind).add(owner));
+        found.forEach((owner, answer) -> (answer.accepted().equals(newest) ? holders : behind).add(owner));
         for (NodeId holder : holders) {
             Found answer = found.get(holder);
             if (answer != null && answer.withValue()) {
@@ -184,21 +177,15 @@ final class RegisterRead {
     }
 
     private void finish() {
-        finisher.get().start().whenComplete((outcome, failure) -> {
-            if (outcome instanceof ChangeResult.Done done) {
-                result.complete(new ReadResult.Value(done.value(), done.ballot(), done.unacked()));
-            } else if (outcome instanceof ChangeResult.Unavailable unavailable) {
-                result.complete(new ReadResult.Unavailable(unavailable.reason()));
-            } else {
-                result.completeExceptionally(
-                        failure != null ? failure : new IllegalStateException("a read ended as " + outcome));
-            }
-        });
+        finisher.start()
+                .thenCompose(ChangeResult::requireDone)
+                .thenApply(done -> result.complete(new ReadResult(done.value(), done.ballot(), done.unacked())))
+                .exceptionally(result::completeExceptionally);
     }
 
     private void complete(Found answer, List<NodeId> behind) {
         try {
-            result.complete(new ReadResult.Value(RegisterValue.decode(answer.value()), answer.accepted(), behind));
+            result.complete(new ReadResult(RegisterValue.decode(answer.value()), answer.accepted(), behind));
         } catch (RuntimeException malformed) {
             result.completeExceptionally(malformed);
         }
@@ -211,7 +198,8 @@ final class RegisterRead {
     }
 
     private void fail(String problem) {
-        result.complete(new ReadResult.Unavailable("read of " + key.bucket() + "/" + key.key() + ": " + problem));
+        result.completeExceptionally(
+                new UnavailableException("read of " + key.bucket() + "/" + key.key() + ": " + problem));
     }
 
     private static Ballot newest(Map<NodeId, Found> found) {
@@ -228,10 +216,6 @@ final class RegisterRead {
     }
 
     private static boolean votesFor(@Nullable Found found, Ballot ballot) {
-        return holds(found, ballot) && found != null && found.voted();
-    }
-
-    private static boolean holds(@Nullable Found found, Ballot ballot) {
-        return found != null && found.accepted().equals(ballot);
+        return found != null && found.accepted().equals(ballot) && found.voted();
     }
 }

@@ -30,11 +30,11 @@ sealed interface RegisterRequest {
     WireWriter fields();
 
     default WireWriter begin(MessageKind kind) {
-        return new WireWriter().u8(kind.code()).int64(stage());
+        return kind.request().int64(stage());
     }
 
     default Message encode() {
-        return Message.of(fields().toBuffer());
+        return fields().toMessage();
     }
 
     /** Reads the part after the kind byte. */

@@ -201,14 +201,9 @@ public record RegisterValue(
                 .filter(write -> write.time() < value.time && !value.descendsFrom(write.id()))
                 .limit(MAX_ANCESTORS - earlier.size())
                 .forEach(earlier::add);
+        long fence = Math.max(value.fence, history.fence());
         return new RegisterValue(
-                value.id,
-                value.time,
-                earlier,
-                value.forgottenUpTo,
-                value.absent,
-                Math.max(value.fence, history.fence()),
-                value.payload);
+                value.id, value.time, earlier, value.forgottenUpTo, value.absent, fence, value.payload);
     }
 
     /** How many bytes of its encoded form a listing needs: those up to the end of the {@link Summary}. */

@@ -10,9 +10,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -108,6 +106,10 @@ final class RegisterWrite {
         return result;
     }
 
+    Task task() {
+        return task;
+    }
+
     /** What the last prepare round found out about the write. Final when the result is Done. */
     Fate fate() {
         return fate;
@@ -115,10 +117,8 @@ final class RegisterWrite {
 
     private void attempt() {
         OwnerSets ownerSets = acceptors.ownersOf(task.key());
-        if (sentIn != null
-                && mayHaveBeenAccepted()
-                && !ownerSets.sets().isEmpty()
-                && !sentIn.equals(ownerSets.cluster())) {
+        boolean moved = sentIn != null && !ownerSets.sets().isEmpty() && !sentIn.equals(ownerSets.cluster());
+        if (moved && mayHaveBeenAccepted()) {
             // An owner of the old cluster may still bring the write to the new one.
             fail("this node has moved to another cluster meanwhile");
             return;
@@ -168,11 +168,8 @@ final class RegisterWrite {
      */
     private void acceptWithoutPrepare(OwnerSets ownerSets, Ballot ballot) {
         if (task.change().apply(RegisterValue.NONE) instanceof Change.Write write) {
-            send(
-                    ownerSets,
-                    ballot,
-                    RegisterValue.first(task.write(), time(ballot, write), write),
-                    lost -> retryNow(lost.toString()));
+            RegisterValue value = RegisterValue.first(task.write(), time(ballot, write), write);
+            send(ownerSets, ballot, value, lost -> retryNow(lost.toString()));
         } else {
             prepare(ownerSets, ballot);
         }
@@ -362,7 +359,10 @@ final class RegisterWrite {
         sentIn = ownerSets.cluster();
         Ballot next = nextBallotToPromise(ballot);
         Consumer<Round> won = round -> {
-            cachePromise(ownerSets, next, value);
+            if (!next.isZero()) {
+                promiseCache.put(
+                        task.key(), ownerSets, next, value, acceptors.loop().nanoTime());
+            }
             done(value, ballot, round, false);
         };
         Round round = accept(ownerSets, ballot, next, value, task.requireAll(), won, decided -> {
@@ -381,13 +381,6 @@ final class RegisterWrite {
         return task.change().needsCurrent()
                 ? clock.next().filter(next -> next.compareTo(ballot) > 0).orElse(Ballot.ZERO)
                 : Ballot.ZERO;
-    }
-
-    private void cachePromise(OwnerSets ownerSets, Ballot next, RegisterValue value) {
-        if (!next.isZero()) {
-            promiseCache.put(
-                    task.key(), ownerSets, next, value, acceptors.loop().nanoTime());
-        }
     }
 
     private void finish(Round round, Ballot ballot, RegisterValue current, boolean superseded) {
@@ -478,20 +471,14 @@ final class RegisterWrite {
     }
 
     private void fail(String problem) {
-        List<String> text = new ArrayList<>(List.of(describe() + ": " + problem));
-        if (attempts > 0) {
-            text.add("Attempts: " + attempts);
-        }
-        if (chosen) {
-            text.add("A majority of the owners has it, but not all. It stays unless it is overwritten");
-        } else if (mayHaveBeenAccepted()) {
-            text.add("It may still appear. A retry under the same id is safe");
-        } else {
-            text.add("Nothing was changed");
-        }
-        String reason = String.join(". ", text);
+        String reason = describe() + ": " + problem + (attempts > 0 ? ". Attempts: " + attempts : "");
+        String outlook = chosen
+                ? "A majority of the owners has it, but not all. It stays unless it is overwritten"
+                : "It may still appear. A retry under the same id is safe";
         result.complete(
-                mayHaveBeenAccepted() ? new ChangeResult.Indeterminate(reason) : new ChangeResult.Unavailable(reason));
+                mayHaveBeenAccepted()
+                        ? new ChangeResult.Indeterminate(reason + ". " + outlook)
+                        : new ChangeResult.Unavailable(reason + ". Nothing was changed"));
     }
 
     private String describe() {

@@ -1,9 +1,13 @@
 package io.keplerfs.register;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterAnswer.Accepted;
 import io.keplerfs.register.RegisterAnswer.Refused;
 import io.keplerfs.register.RegisterRequest.Accept;
+import io.keplerfs.register.RegisterWrite.Task;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
@@ -13,12 +17,11 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Changes, reads and lists registers, whether this node owns them or not. All methods return at once, and the futures
  * complete on the loop. There is no queue, not even for changes of the same key: ballots decide between rivals.
- * Thread-safe.
+ * A read, a listing or a resolve fails with {@link UnavailableException} if too few owners answer. Thread-safe.
  */
 public final class Registers {
     /** How long after its id was made a write is certainly new. Clients repeat no write earlier than twice that time. */
@@ -28,7 +31,7 @@ public final class Registers {
     public enum OfferResult {
         /** It has the value, or a newer one. */
         TAKEN,
-        /** It has promised a newer ballot that may never be used. {@link Registers#resolve} gets past that promise. */
+        /** It has promised a newer ballot that may never be used. {@link Registers#writeAgain} gets past that promise. */
         REFUSED,
         /** It cannot take any value now, because its disk is full or the stage has ended. Try again later. */
         TURNED_AWAY
@@ -43,7 +46,7 @@ public final class Registers {
     private final HybridClock clock;
     private final AcceptorClient acceptors;
     private final PlantedRegisterBug plantedBug;
-    private final PromiseCache promiseCache;
+    private final PromiseCache promiseCache = new PromiseCache();
     private final FastestOwners fastest = new FastestOwners();
 
     public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup) {
@@ -61,7 +64,6 @@ public final class Registers {
         this.clock = clock;
         this.acceptors = new AcceptorClient(loop, rpc, ownerLookup, roundTimeout);
         this.plantedBug = plantedBug;
-        this.promiseCache = new PromiseCache();
     }
 
     /**
@@ -97,10 +99,8 @@ public final class Registers {
             boolean requireAll,
             BallotWindow window,
             Duration timeout) {
-        long deadline = acceptors.deadline(timeout);
-        return onLoop(() -> propose(
-                        new RegisterWrite.Task(key, id, mayHaveBeenSent, change, requireAll, false, window, deadline))
-                .start());
+        Task task = new Task(key, id, mayHaveBeenSent, change, requireAll, false, window, acceptors.deadline(timeout));
+        return onLoop(propose(task)::start);
     }
 
     /**
@@ -109,23 +109,22 @@ public final class Registers {
      */
     public CompletableFuture<ChangeResult> repeat(
             RegisterKey key, VersionId id, Change change, BallotWindow window, Duration timeout) {
-        long deadline = acceptors.deadline(timeout);
-        return onLoop(() -> propose(new RegisterWrite.Task(key, id, true, change, false, true, window, deadline))
-                .start());
+        Task task = new Task(key, id, true, change, false, true, window, acceptors.deadline(timeout));
+        return onLoop(propose(task)::start);
     }
 
     /** Makes an id for a new write. */
     public CompletableFuture<VersionId> newVersion() {
-        return onLoop(() -> CompletableFuture.completedFuture(
+        return onLoop(() -> completedFuture(
                 VersionId.notBefore(loop.time().millis(), loop.random().nextLong())));
     }
 
     /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */
     public CompletableFuture<ReadResult> read(RegisterKey key, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
-        var finish = new RegisterWrite.Task(key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, deadline);
-        return onLoop(
-                () -> new RegisterRead(acceptors, fastest, plantedBug, key, deadline, () -> propose(finish)).start());
+        RegisterWrite finisher =
+                propose(new Task(key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, deadline));
+        return onLoop(new RegisterRead(acceptors, fastest, plantedBug, finisher)::start);
     }
 
     /**
@@ -133,61 +132,40 @@ public final class Registers {
      * written again under a new ballot, so that no older ballot can win any more.
      *
      * <p>Call it on the node that coordinated the write, because the clock of that node is above every ballot it ever
-     * made. Any node can call it to confirm the current value. See docs/protocol.md#resolving-a-write-in-doubt.
+     * made. See docs/protocol.md#resolving-a-write-in-doubt.
      *
-     * @param upload the write, or the id of {@link RegisterValue#NONE} to confirm the current value only
-     */
-    public CompletableFuture<WriteFateResult> resolve(RegisterKey key, VersionId upload, Duration timeout) {
-        return resolve(key, upload, BallotWindow.ANY, timeout);
-    }
-
-    /**
-     * Finds out what became of a write, with ballots of this window only. Any node can call it. The window
-     * {@link BallotWindow#from} the end of the coordinator's window makes even a live coordinator fail from then on.
+     * @param window the ballots to use. With {@link BallotWindow#from} the end of the coordinator's window any node can call it,
+     *     and even a live coordinator fails from then on
      */
     public CompletableFuture<WriteFateResult> resolve(
-            RegisterKey key, VersionId upload, BallotWindow window, Duration timeout) {
-        long deadline = acceptors.deadline(timeout);
-        return onLoop(() -> {
-            RegisterWrite proposal =
-                    propose(new RegisterWrite.Task(key, upload, true, KEEP, false, true, window, deadline));
-            return proposal.start().thenApply(result -> fateOf(result, proposal.fate()));
-        });
+            RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
+        RegisterWrite proposal =
+                propose(new Task(key, write, true, KEEP, false, true, window, acceptors.deadline(timeout)));
+        return onLoop(proposal::start)
+                .thenCompose(ChangeResult::requireDone)
+                .thenApply(done -> new WriteFateResult(proposal.fate(), done.value()));
     }
 
-    private static WriteFateResult fateOf(ChangeResult result, WriteFateResult.Fate fate) {
-        if (result instanceof ChangeResult.Done done) {
-            return new WriteFateResult.Resolved(fate, done.value());
-        } else if (result instanceof ChangeResult.Indeterminate indeterminate) {
-            return new WriteFateResult.Unavailable(indeterminate.reason());
-        }
-        throw new IllegalStateException("resolving a write ended as " + result);
+    /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */
+    public CompletableFuture<Boolean> writeAgain(RegisterKey key, BallotWindow window, Duration timeout) {
+        Task task = new Task(key, VersionId.NONE, true, KEEP, false, true, window, acceptors.deadline(timeout));
+        return onLoop(propose(task)::start).thenApply(ChangeResult.Done.class::isInstance);
     }
 
     /**
      * Offers an accepted value to an owner that lacks it, as a late accept. This is always safe, because an owner that
      * has promised or accepted anything newer refuses.
-     *
-     * @return whether the owner has this value or a newer one. False if it has promised a newer ballot that may never
-     *     be used: {@link #resolve} gets past that promise. Fails if the owner did not answer or cannot take any value
-     *     now
+     * Fails if the owner did not answer.
      */
-    public CompletableFuture<Boolean> offer(
+    public CompletableFuture<OfferResult> offer(
             RegisterKey key, Ballot ballot, RegisterValue value, NodeId to, Duration timeout) {
         return onLoop(() -> {
-                    OwnerSets now = acceptors.ownersOf(key);
-                    // A former owner needs no value, and may be setting its registers aside.
-                    return now.sets().isEmpty() || now.owners().contains(to)
-                            ? offerIn(now.stage(), key, ballot, value, to, timeout)
-                            : CompletableFuture.completedFuture(OfferResult.TAKEN);
-                })
-                .thenApply(offered -> {
-                    if (offered == OfferResult.TURNED_AWAY) {
-                        throw new IllegalStateException("node " + to + " cannot take the value of " + key
-                                + " now, because its disk is full or ownership moves. Try later");
-                    }
-                    return offered == OfferResult.TAKEN;
-                });
+            OwnerSets now = acceptors.ownersOf(key);
+            // A former owner needs no value, and may be setting its registers aside.
+            return now.sets().isEmpty() || now.owners().contains(to)
+                    ? offerIn(now.stage(), key, ballot, value, to, timeout)
+                    : completedFuture(OfferResult.TAKEN);
+        });
     }
 
     /**
@@ -200,11 +178,11 @@ public final class Registers {
     public CompletableFuture<OfferResult> offerIn(
             long stage, RegisterKey key, Ballot ballot, RegisterValue value, NodeId to, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
+        Accept accept = new Accept(stage, key, ballot, value.encode(), Ballot.ZERO);
         return onLoop(() -> {
             CompletableFuture<OfferResult> offered = new CompletableFuture<>();
-            Accept accept = new Accept(stage, key, ballot, value.encode(), Ballot.ZERO);
             acceptors.ask(to, accept.encode(), deadline, (answer, failure) -> {
-                if (failure != null) {
+                if (answer == null) {
                     offered.completeExceptionally(failure);
                 } else {
                     offered.complete(offered(answer, ballot));
@@ -214,7 +192,7 @@ public final class Registers {
         });
     }
 
-    private static OfferResult offered(@Nullable RegisterAnswer answer, Ballot ballot) {
+    private static OfferResult offered(RegisterAnswer answer, Ballot ballot) {
         if (answer instanceof Refused refused) {
             return refused.accepted().compareTo(ballot) >= 0 ? OfferResult.TAKEN : OfferResult.REFUSED;
         }
@@ -241,25 +219,11 @@ public final class Registers {
         return onLoop(() -> new Listing(acceptors, task, after).start());
     }
 
-    private RegisterWrite propose(RegisterWrite.Task task) {
+    private RegisterWrite propose(Task task) {
         return new RegisterWrite(acceptors, clock, promiseCache, plantedBug, task);
     }
 
     private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        loop.execute(() -> {
-            try {
-                work.get().whenComplete((value, failure) -> {
-                    if (failure != null) {
-                        result.completeExceptionally(failure);
-                    } else {
-                        result.complete(value);
-                    }
-                });
-            } catch (RuntimeException failure) {
-                result.completeExceptionally(failure);
-            }
-        });
-        return result;
+        return completedFuture(work).thenComposeAsync(Supplier::get, loop::execute);
     }
 }

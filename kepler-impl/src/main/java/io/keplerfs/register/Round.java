@@ -1,7 +1,9 @@
 package io.keplerfs.register;
 
+import io.keplerfs.register.RegisterAnswer.Denial;
 import io.keplerfs.register.RegisterAnswer.Refused;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the owners' answers to one request and decides once: when there are enough, when there cannot be enough any
@@ -55,38 +58,26 @@ final class Round {
         return ownerSets;
     }
 
-    void answered(NodeId owner, RegisterAnswer answer) {
-        if (!expected.isInstance(answer)) {
-            failed(owner, "sent an answer of another type: " + answer.getClass().getSimpleName(), false);
-        } else if (waiting.remove(owner)) {
+    /** Counts the answer of an owner, or the failure of the call to it. */
+    void add(NodeId owner, @Nullable RegisterAnswer answer, @Nullable Throwable failure) {
+        if (!waiting.remove(owner)) {
+            return;
+        }
+        if (answer == null) {
+            boolean undelivered = failure instanceof TransportException transport && !transport.maybeDelivered();
+            String detail = failure == null || failure.getMessage() == null ? "" : ": " + failure.getMessage();
+            failures.put(owner, new Failure("did not answer" + detail, ballot -> undelivered));
+        } else if (expected.isInstance(answer)) {
             agreed.put(owner, answer);
-            decideIfPossible();
-        }
-    }
-
-    void denied(NodeId owner, RegisterAnswer.Denial denial) {
-        if (denial instanceof Refused refused) {
+        } else if (answer instanceof Refused refused) {
             highestRefusedTime = Math.max(highestRefusedTime, refused.newer().time());
+            failures.put(owner, new Failure(refused.why(), ballot -> ballot.compareTo(refused.accepted()) > 0));
+        } else {
+            // Other refusals are not for good. The owner may accept a copy of the request that is still under way.
+            String why = answer instanceof Denial denial ? denial.why() : "sent an answer of another type";
+            failures.put(owner, new Failure(why, ballot -> false));
         }
-        // Other refusals are not for good. A copy of the request may still be under way, and the owner may accept it
-        // later.
-        failed(
-                owner,
-                new Failure(
-                        denial.why(),
-                        ballot -> denial instanceof Refused refused
-                                && refused.accepted().compareTo(ballot) < 0));
-    }
-
-    void failed(NodeId owner, String why, boolean certainlyNotActedOn) {
-        failed(owner, new Failure(why, ballot -> certainlyNotActedOn));
-    }
-
-    private void failed(NodeId owner, Failure failure) {
-        if (waiting.remove(owner)) {
-            failures.put(owner, failure);
-            decideIfPossible();
-        }
+        decideIfPossible();
     }
 
     private void decideIfPossible() {
@@ -128,7 +119,7 @@ final class Round {
     }
 
     /** The answers of the owners that agreed. The map grows with later answers. */
-    @SuppressWarnings("unchecked") // answered() takes only answers of the expected type
+    @SuppressWarnings("unchecked") // add() takes only answers of the expected type
     <A extends RegisterAnswer> Map<NodeId, A> answers(Class<A> type) {
         assert type == expected : type;
         return (Map<NodeId, A>) agreed;

@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
@@ -9,7 +10,6 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
@@ -53,21 +53,19 @@ import org.slf4j.LoggerFactory;
  * answer      bool same stage | list of bool agreed | bool concerned with the last shard
  * </pre>
  */
-public final class TombstoneRemovalRpc {
+public record TombstoneRemovalRpc(
+        Loop loop,
+        Rpc rpc,
+        Store store,
+        OwnerLookup ownerLookup,
+        OwnershipStageGate gate,
+        PlantedRegisterBug plantedBug) {
     /** Most tombstones in one request. Puts wait for its transaction, which takes a few milliseconds. */
     public static final int MAX_BATCH = 128;
 
     private static final Logger log = LoggerFactory.getLogger(TombstoneRemovalRpc.class);
 
-    private record Tombstone(RegisterKey key, Ballot accepted) {
-        static Tombstone read(WireReader in) {
-            return new Tombstone(in.register(), in.ballot());
-        }
-
-        void write(WireWriter out) {
-            out.register(key).ballot(accepted);
-        }
-    }
+    private record Tombstone(RegisterKey key, Ballot accepted) {}
 
     /**
      * The result of one batch.
@@ -85,35 +83,13 @@ public final class TombstoneRemovalRpc {
         }
     }
 
-    private final Loop loop;
-    private final Rpc rpc;
-    private final Store store;
-    private final OwnerLookup ownerLookup;
-    private final OwnershipStageGate gate;
-    private final PlantedRegisterBug plantedBug;
-
     public TombstoneRemovalRpc(Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate) {
         this(loop, rpc, store, ownerLookup, gate, PlantedRegisterBug.NONE);
     }
 
-    TombstoneRemovalRpc(
-            Loop loop,
-            Rpc rpc,
-            Store store,
-            OwnerLookup ownerLookup,
-            OwnershipStageGate gate,
-            PlantedRegisterBug plantedBug) {
-        this.loop = loop;
-        this.rpc = rpc;
-        this.store = store;
-        this.ownerLookup = ownerLookup;
-        this.gate = gate;
-        this.plantedBug = plantedBug;
-    }
-
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
-        rpc.serve(MessageKind.TOMBSTONES, (from, head, body, responder) -> answer(head, responder));
+        rpc.answer(MessageKind.TOMBSTONES, (from, head, body) -> answer(head).thenApply(WireWriter::toMessage));
     }
 
     /** Whether the row has no value and no fencing token, and was not touched since that time. */
@@ -161,19 +137,21 @@ public final class TombstoneRemovalRpc {
 
     private CompletableFuture<Map<NodeId, Vote>> ask(
             List<Tombstone> tombstones, long stage, boolean remove, Collection<NodeId> members, Duration timeout) {
-        byte[] request = new WireWriter()
-                .u8(MessageKind.TOMBSTONES.code())
+        byte[] request = MessageKind.TOMBSTONES
+                .request()
                 .int64(stage)
                 .bool(remove)
-                .list(tombstones, (out, tombstone) -> tombstone.write(out))
+                .list(
+                        tombstones,
+                        (out, tombstone) -> out.register(tombstone.key()).ballot(tombstone.accepted()))
                 .toBytes();
         Map<NodeId, Vote> votes = new TreeMap<>();
-        return CompletableFuture.allOf(members.stream()
-                        .map(member -> loop.onLoop(
+        return Futures.all(
+                        members,
+                        member -> loop.onLoop(
                                         rpc.call(member, Lane.CONTROL, Message.of(ByteBuffer.wrap(request)), timeout))
                                 .handle((answer, silent) -> votes.put(
                                         member, answer == null ? Vote.NONE : read(member, answer, tombstones.size()))))
-                        .toArray(CompletableFuture[]::new))
                 .thenApply(all -> votes);
     }
 
@@ -196,26 +174,19 @@ public final class TombstoneRemovalRpc {
         }
     }
 
-    private void answer(WireReader head, Transport.Responder responder) {
+    private CompletableFuture<WireWriter> answer(WireReader head) {
         long stage = head.int64();
         boolean remove = head.bool();
-        List<Tombstone> tombstones = head.list(Tombstone::read);
+        List<Tombstone> tombstones = head.list(in -> new Tombstone(in.register(), in.ballot()));
         head.end();
-        loop.execute(() -> {
-            Map<RegisterKey, OwnerSets> shards = ownersByShard(tombstones);
+        var lookup = CompletableFuture.supplyAsync(() -> ownersByShard(tombstones), loop::execute);
+        return lookup.thenCompose(shards -> {
             boolean settled = shards.values().stream()
                     .allMatch(owners -> owners.stage() == stage && owners.sets().size() == 1);
             shards.values().removeIf(owners -> !owners.owners().contains(rpc.self()));
-            CompletableFuture<WireWriter> answer = store.write(tables -> settled && gate.stage(tables) == stage
+            return store.write(tables -> settled && gate.stage(tables) == stage
                     ? decide(tables, remove, tombstones, shards.keySet())
                     : new WireWriter().bool(false));
-            answer.whenComplete((vote, failure) -> {
-                if (failure != null) {
-                    responder.fail("TOMBSTONES failed in the store of " + rpc.self() + ": " + failure);
-                } else {
-                    responder.respond(Message.of(vote.toBuffer()));
-                }
-            });
         });
     }
 

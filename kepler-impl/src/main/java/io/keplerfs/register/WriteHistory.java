@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.register.RegisterValue.PastWrite;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
@@ -62,12 +63,11 @@ record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherite
 
     /** Returns this history after the owner has accepted the value: with its write and its ancestors. */
     WriteHistory voted(RegisterValue value) {
-        Map<VersionId, Long> known = known();
+        List<PastWrite> learned = new ArrayList<>(value.ancestors());
         if (!value.isNone()) {
-            learn(known, value.asPastWrite());
+            learned.add(value.asPastWrite());
         }
-        value.ancestors().forEach(ancestor -> learn(known, ancestor));
-        return latest(known, Math.max(forgottenUpTo, value.forgottenUpTo()), false, Math.max(fence, value.fence()));
+        return with(learned, Math.max(forgottenUpTo, value.forgottenUpTo()), false, Math.max(fence, value.fence()));
     }
 
     /**
@@ -76,34 +76,22 @@ record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherite
      * @param nowInherited whether the accepted value is inherited after the merge
      */
     WriteHistory merged(WriteHistory other, boolean nowInherited) {
-        Map<VersionId, Long> known = known();
-        other.writes.forEach(write -> learn(known, write));
-        return latest(known, Math.max(forgottenUpTo, other.forgottenUpTo), nowInherited, Math.max(fence, other.fence));
+        long forgotten = Math.max(forgottenUpTo, other.forgottenUpTo);
+        return with(other.writes, forgotten, nowInherited, Math.max(fence, other.fence));
     }
 
-    private Map<VersionId, Long> known() {
+    /** Adds these writes, and forgets the oldest ones that do not fit. */
+    private WriteHistory with(List<PastWrite> learned, long forgottenUpTo, boolean inherited, long fence) {
         Map<VersionId, Long> known = new HashMap<>();
-        writes.forEach(write -> learn(known, write));
-        return known;
-    }
-
-    private static void learn(Map<VersionId, Long> known, PastWrite write) {
-        known.merge(write.id(), write.time(), Math::max);
-    }
-
-    private static WriteHistory latest(Map<VersionId, Long> known, long forgottenUpTo, boolean inherited, long fence) {
+        Iterables.concat(writes, learned).forEach(write -> known.merge(write.id(), write.time(), Math::max));
         List<PastWrite> all = new ArrayList<>(known.size());
         known.forEach((id, time) -> all.add(new PastWrite(id, time)));
         all.sort(LATEST_FIRST);
-        if (all.size() <= CAPACITY) {
-            return new WriteHistory(all, forgottenUpTo, inherited, fence);
+        long forgotten = forgottenUpTo;
+        while (all.size() > CAPACITY) {
+            forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
         }
-        long forgotten = all.stream()
-                .skip(CAPACITY)
-                .mapToLong(PastWrite::latestTime)
-                .max()
-                .orElse(0);
-        return new WriteHistory(all.subList(0, CAPACITY), Math.max(forgottenUpTo, forgotten), inherited, fence);
+        return new WriteHistory(all, forgotten, inherited, fence);
     }
 
     byte[] encode() {

@@ -1,6 +1,7 @@
 package io.keplerfs.repair;
 
 import io.keplerfs.loop.Loop;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
@@ -103,7 +104,7 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
     /** A full round writes the current value under a higher ballot. It may succeed on a majority without this node. */
     private CompletableFuture<ImportResult> writeAgain(RegisterEntry theirs) {
         return registers
-                .resolve(theirs.key(), RegisterValue.NONE.id(), TIMEOUT)
+                .writeAgain(theirs.key(), BallotWindow.ANY, TIMEOUT)
                 .thenCompose(
                         result -> store.read(tables -> has(tables, theirs) ? ImportResult.TAKEN : ImportResult.RETRY));
     }
@@ -122,7 +123,7 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
                     // A promise to a writer that has died makes an owner refuse. A full round overrides it.
                     case REFUSED ->
                         registers
-                                .resolve(row.key(), RegisterValue.NONE.id(), TIMEOUT)
+                                .writeAgain(row.key(), BallotWindow.ANY, TIMEOUT)
                                 .thenApply(result -> false);
                 });
     }

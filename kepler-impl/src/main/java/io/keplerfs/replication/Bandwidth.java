@@ -33,7 +33,8 @@ public final class Bandwidth {
 
     private final Loop loop;
     private final AtomicLong foreground = new AtomicLong();
-    private final PriorityQueue<Waiting> queue = new PriorityQueue<>();
+    private final PriorityQueue<Waiting> queue =
+            new PriorityQueue<>(Comparator.comparing(Waiting::priority).thenComparingLong(Waiting::number));
     private volatile long bytesPerSecond;
     private long asked;
     private long lastStartNanos;
@@ -41,16 +42,7 @@ public final class Bandwidth {
     private long foregroundAtLastStart;
     private Loop.@Nullable Timer timer;
 
-    private record Waiting(Priority priority, long number, long bytes, CompletableFuture<Void> permitted)
-            implements Comparable<Waiting> {
-        private static final Comparator<Waiting> ORDER =
-                Comparator.comparing(Waiting::priority).thenComparingLong(Waiting::number);
-
-        @Override
-        public int compareTo(Waiting other) {
-            return ORDER.compare(this, other);
-        }
-    }
+    private record Waiting(Priority priority, long number, long bytes, CompletableFuture<Void> permitted) {}
 
     public Bandwidth(Loop loop, long bytesPerSecond) {
         this.loop = loop;

@@ -1,6 +1,10 @@
 package io.keplerfs.replication;
 
-import io.keplerfs.loop.CompletionFailures;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.loop.Futures;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
@@ -12,26 +16,21 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe. */
-final class ChunkClient {
+record ChunkClient(Rpc rpc) {
     /** A pin is one small transaction, and hashes one chunk at most. A node that needs longer is stuck. */
     static final Duration PIN_TIMEOUT = Duration.ofSeconds(5);
     /** Longest silence during a transfer, which includes the receiver's fsync. A disk that needs longer is stuck. */
     static final Duration BULK_SILENCE = Duration.ofSeconds(15);
-
-    private final Rpc rpc;
-
-    ChunkClient(Rpc rpc) {
-        this.rpc = rpc;
-    }
 
     /**
      * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
@@ -41,16 +40,14 @@ final class ChunkClient {
      */
     CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes, boolean onlyCopy) {
         return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
-                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk) : CompletableFuture.completedFuture(have))
-                .thenCompose(whole -> whole ? CompletableFuture.completedFuture(null) : put(to, chunk, pin, bytes));
+                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk) : completedFuture(have))
+                .thenCompose(whole -> whole ? completedFuture(null) : put(to, chunk, Optional.of(pin), bytes));
     }
 
     private CompletableFuture<Boolean> isWhole(NodeId at, ChunkId chunk) {
         return get(at, chunk, 0, 0, true)
                 .thenApply(none -> true)
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof MissingChunkException
-                        ? CompletableFuture.completedFuture(false)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.fallback(MissingChunkException.class, false));
     }
 
     /**
@@ -61,62 +58,67 @@ final class ChunkClient {
      * @param newBytes whether the upload is still running. A node without the bytes may then leave the reference to their put
      */
     CompletableFuture<Boolean> pin(NodeId to, ChunkRef chunk, Pin pin, boolean newBytes) {
-        return rpc.call(to, Lane.CONTROL, ChunkMessages.pin(chunk, pin, newBytes), PIN_TIMEOUT)
+        WireWriter head = MessageKind.PIN.request().chunk(chunk.id()).uint(chunk.sizeBytes());
+        return rpc.call(to, Lane.CONTROL, head.bool(newBytes).pin(pin).toMessage(), PIN_TIMEOUT)
                 .thenCompose(answer -> hasBytes(to, chunk, answer));
     }
 
     private static CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, Message answer) {
         return switch (new WireReader(answer.head()).u8()) {
-            case ChunkMessages.HAVE -> CompletableFuture.completedFuture(true);
-            case ChunkMessages.NEEDED -> CompletableFuture.completedFuture(false);
-            case ChunkMessages.NO_ROOM -> CompletableFuture.failedFuture(new NoRoomException(to, chunk));
+            case ChunkMessages.HAVE -> completedFuture(true);
+            case ChunkMessages.NEEDED -> completedFuture(false);
+            case ChunkMessages.NO_ROOM -> failedFuture(new NoRoomException(to, chunk));
             case ChunkMessages.RELEASED ->
-                CompletableFuture.failedFuture(new UploadReleasedException("the upload of chunk " + chunk.id()
+                failedFuture(new UploadReleasedException("the upload of chunk " + chunk.id()
                         + " was taken for dead and released on " + to + ". Begin the put anew"));
-            default ->
-                CompletableFuture.failedFuture(new MalformedMessageException(to + " answered with an unknown code"));
+            default -> failedFuture(new MalformedMessageException(to + " answered with an unknown code"));
         };
     }
 
     /** Records references at the node. Completes with the chunks of which it has both the reference and the bytes. */
-    CompletableFuture<List<ChunkId>> pinStored(NodeId to, List<ChunkId> chunks, Pin pin, Duration timeout) {
-        return rpc.call(to, Lane.CONTROL, ChunkMessages.pinStored(chunks, pin), timeout)
-                .thenApply(answer -> {
-                    byte[] codes = new WireReader(answer.head()).raw(chunks.size());
-                    return IntStream.range(0, codes.length)
-                            .filter(at -> codes[at] == ChunkMessages.HAVE)
-                            .mapToObj(chunks::get)
-                            .toList();
-                });
+    CompletableFuture<List<ChunkId>> pinStored(NodeId to, List<ChunkId> chunks, Pin pin) {
+        WireWriter head = MessageKind.PIN_STORED.request().pin(pin).list(chunks, WireWriter::chunk);
+        return rpc.call(to, Lane.CONTROL, head.toMessage(), BULK_SILENCE).thenApply(answer -> {
+            byte[] codes = new WireReader(answer.head()).raw(chunks.size());
+            return IntStream.range(0, codes.length)
+                    .filter(at -> codes[at] == ChunkMessages.HAVE)
+                    .mapToObj(chunks::get)
+                    .toList();
+        });
     }
 
-    /** Sends the bytes of a chunk. Fails with {@link NoRoomException} if the disk is full. */
-    CompletableFuture<Void> put(NodeId to, ChunkId chunk, ByteBuffer bytes) {
-        return put(to, chunk, null, bytes);
-    }
-
-    private CompletableFuture<Void> put(NodeId to, ChunkId chunk, @Nullable Pin pin, ByteBuffer bytes) {
-        return rpc.call(to, Lane.BULK, ChunkMessages.put(chunk, pin, bytes.duplicate()), BULK_SILENCE)
+    /**
+     * Sends the bytes of a chunk. Fails with {@link NoRoomException} if the disk is full.
+     *
+     * @param pin empty for a copy, whose reference the owner has recorded before
+     */
+    CompletableFuture<Void> put(NodeId to, ChunkId chunk, Optional<Pin> pin, ByteBuffer bytes) {
+        WireWriter head = MessageKind.CHUNK_PUT.request().chunk(chunk).optional(pin, WireWriter::pin);
+        return rpc.call(to, Lane.BULK, new Message(head.toBuffer(), bytes.duplicate()), BULK_SILENCE)
                 .thenCompose(answer -> hasBytes(to, new ChunkRef(chunk, bytes.remaining()), answer))
                 .thenAccept(stored -> {});
     }
 
     /** Reads a part of a chunk. Fails with {@link MissingChunkException} if the node has no good copy. */
     CompletableFuture<LentBuffer> get(NodeId from, ChunkId chunk, int offset, int length, boolean verify) {
-        return rpc.call(from, Lane.BULK, ChunkMessages.get(chunk, offset, length, verify), BULK_SILENCE)
-                .thenCompose(answer -> {
-                    int code = new WireReader(answer.head()).u8();
-                    if (code == ChunkMessages.UNREADABLE) {
-                        return CompletableFuture.failedFuture(
-                                new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
-                    } else if (code == ChunkMessages.MISSING) {
-                        return CompletableFuture.failedFuture(new MissingChunkException(chunk, "not on " + from));
-                    }
-                    if (answer.body().remaining() != length) {
-                        return CompletableFuture.failedFuture(new MalformedMessageException(
-                                from + " sent " + answer.body().remaining() + " bytes instead of " + length));
-                    }
-                    return CompletableFuture.completedFuture(new LentBuffer(answer.body(), answer.onRelease()));
-                });
+        WireWriter head = MessageKind.CHUNK_GET
+                .request()
+                .chunk(chunk)
+                .uint(offset)
+                .uint(length)
+                .bool(verify);
+        return rpc.call(from, Lane.BULK, head.toMessage(), BULK_SILENCE).thenCompose(answer -> {
+            int code = new WireReader(answer.head()).u8();
+            if (code == ChunkMessages.UNREADABLE) {
+                return failedFuture(new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
+            } else if (code == ChunkMessages.MISSING) {
+                return failedFuture(new MissingChunkException(chunk, "not on " + from));
+            }
+            if (answer.body().remaining() != length) {
+                return failedFuture(new MalformedMessageException(
+                        from + " sent " + answer.body().remaining() + " bytes instead of " + length));
+            }
+            return completedFuture(new LentBuffer(answer.body(), answer.onRelease()));
+        });
     }
 }

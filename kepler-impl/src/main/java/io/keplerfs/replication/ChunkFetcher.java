@@ -32,23 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
  */
-public final class ChunkFetcher {
+public record ChunkFetcher(Loop loop, Rpc rpc, ChunkHandoff handoff, Bandwidth bandwidth) {
     /** A second owner is asked after this silence: several times what a healthy disk needs for 4 MB. */
     private static final Duration HEDGE = Duration.ofMillis(400);
-
-    private final Loop loop;
-    private final Rpc rpc;
-    private final ChunkClient client;
-    private final ChunkHandoff handoff;
-    private final Bandwidth bandwidth;
-
-    ChunkFetcher(Loop loop, Rpc rpc, ChunkHandoff handoff, Bandwidth bandwidth) {
-        this.loop = loop;
-        this.rpc = rpc;
-        this.client = new ChunkClient(rpc);
-        this.handoff = handoff;
-        this.bandwidth = bandwidth;
-    }
 
     /**
      * Reads {@code length} checked bytes of a chunk for a client.
@@ -155,7 +141,7 @@ public final class ChunkFetcher {
             }
             asked++;
             Loop.Timer hedge = loop.schedule(HEDGE, this::askNext);
-            loop.when(client.get(node, chunk.id(), offset, length, verify), (bytes, failure) -> {
+            loop.when(new ChunkClient(rpc).get(node, chunk.id(), offset, length, verify), (bytes, failure) -> {
                 hedge.cancel();
                 asked--;
                 if (bytes != null) {
@@ -200,14 +186,13 @@ public final class ChunkFetcher {
 
         private void failIfExhausted() {
             if (asked == 0 && !result.isDone()) {
+                String what = "chunk " + chunk.id() + " of " + pin.bucket() + "/" + pin.key();
                 result.completeExceptionally(
                         failures.isEmpty()
-                                ? new CorruptFileException("no node has a good copy of chunk " + chunk.id() + " of "
-                                        + pin.bucket() + "/" + pin.key() + ". Asked " + missingOn)
-                                : new UnavailableException("chunk " + chunk.id() + " of " + pin.bucket() + "/"
-                                        + pin.key() + " cannot be read now: missing on " + missingOn
-                                        + ", no answer from "
-                                        + failures));
+                                ? new CorruptFileException(
+                                        "no node has a good copy of " + what + ". Asked " + missingOn)
+                                : new UnavailableException(what + " cannot be read now: missing on " + missingOn
+                                        + ", no answer from " + failures));
             }
         }
     }

@@ -1,7 +1,10 @@
 package io.keplerfs.replication;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.CorruptFileException;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Pin;
@@ -17,10 +20,10 @@ import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -65,10 +68,10 @@ public final class ChunkHandoff {
         queue.handleWithoutTimeout(CHUNK, this::deliverChunk);
         queue.handleWithoutTimeout(MOVE, this::deliverMove);
 
-        queue.handle(UNPIN, task -> references.release(upload(task), task.target()));
+        queue.handle(UNPIN, task -> references.release(new WireReader(task.id()).version(), task.target()));
         // Tasks of earlier versions.
-        queue.handle("retire", task -> CompletableFuture.completedFuture(null));
-        queue.handle("spare", task -> CompletableFuture.completedFuture(null));
+        queue.handle("retire", task -> completedFuture(null));
+        queue.handle("spare", task -> completedFuture(null));
         queue.markOptional("spare", UNPIN, "retire");
     }
 
@@ -79,13 +82,7 @@ public final class ChunkHandoff {
 
     /** Records durably that these owners lack the chunk. */
     public CompletableFuture<Void> hint(ChunkRef chunk, Pin pin, Collection<NodeId> owners, String reason) {
-        return hint(chunk, pin, owners, Priority.UNDER_REPLICATED, reason);
-    }
-
-    /** As above, with a known urgency. */
-    public CompletableFuture<Void> hint(
-            ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
-        return queue.add(hints(chunk, pin, owners, priority, reason));
+        return queue.add(hints(chunk, pin, owners, Priority.UNDER_REPLICATED, reason));
     }
 
     /**
@@ -94,17 +91,16 @@ public final class ChunkHandoff {
      */
     public CompletableFuture<Void> hintUnlessQueueIsLong(
             ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
-        return queue.isLong() ? CompletableFuture.completedFuture(null) : hint(chunk, pin, owners, priority, reason);
+        return queue.isLong() ? completedFuture(null) : queue.add(hints(chunk, pin, owners, priority, reason));
     }
 
     /** The tasks of {@link #hint}, for a caller that adds several at once. */
     public List<QueueRow> hints(ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
-        WireWriter id = new WireWriter().chunk(chunk.id()).uint(chunk.sizeBytes());
-        ChunkMessages.write(id, pin);
-        List<QueueRow> tasks = new ArrayList<>();
-        owners.forEach(owner -> tasks.add(
-                queue.task(CHUNK, id.toBytes(), owner, epoch(), reason).copying(priority, chunk.sizeBytes())));
-        return tasks;
+        WireWriter out = new WireWriter().chunk(chunk.id()).uint(chunk.sizeBytes());
+        byte[] id = out.pin(pin).toBytes();
+        return owners.stream()
+                .map(owner -> queue.task(CHUNK, id, owner, epoch(), reason).copying(priority, chunk.sizeBytes()))
+                .toList();
     }
 
     /** The task that brings a chunk to its new owner. There is one for a chunk, however many references it has. */
@@ -128,22 +124,16 @@ public final class ChunkHandoff {
         return new WireReader(hint.id()).chunk();
     }
 
-    private static VersionId upload(QueueRow task) {
-        return new WireReader(task.id()).version();
-    }
-
     /**
      * Has these nodes release every reference of the upload. A node that does not answer gets a task. The upload must be certain
      * never to be committed, or to be replaced for good.
      */
     public CompletableFuture<Void> release(VersionId upload, Collection<NodeId> nodes) {
         byte[] id = new WireWriter().version(upload).toBytes();
-        return CompletableFuture.allOf(nodes.stream()
-                .map(node -> references
-                        .release(upload, node)
-                        .exceptionallyCompose(silent -> queue.add(
-                                List.of(queue.task(UNPIN, id, node, epoch(), "no version needs this upload")))))
-                .toArray(CompletableFuture[]::new));
+        return Futures.all(nodes, node -> {
+            QueueRow task = queue.task(UNPIN, id, node, epoch(), "no version needs this upload");
+            return references.release(upload, node).exceptionallyCompose(silent -> queue.add(List.of(task)));
+        });
     }
 
     /** Confirms uploads, and asks about them. */
@@ -166,29 +156,25 @@ public final class ChunkHandoff {
         return store.read(tables -> tables.references(chunk.id(), 1))
                 .thenCompose(first -> owns && !first.isEmpty() && first.get(0).isLive()
                         ? deliver(task, chunk, first.get(0).pin())
-                        : CompletableFuture.completedFuture(null));
+                        : completedFuture(null));
     }
 
     /** A target that was away when the upload was released would not know, and keep the chunk. */
     private CompletableFuture<Void> deliverChunk(QueueRow task) {
         WireReader id = new WireReader(task.id());
         ChunkRef chunk = new ChunkRef(id.chunk(), id.uint());
-        Pin pin = ChunkMessages.readPin(id);
+        Pin pin = id.pin();
         // A task for this node stands for all references of its chunk, and others may be left.
         return store.read(tables -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
                 .thenCompose(released -> !released
                         ? deliver(task, chunk, pin)
-                        : task.target().equals(store.nodeId())
-                                ? deliverMove(task)
-                                : CompletableFuture.completedFuture(null));
+                        : task.target().equals(store.nodeId()) ? deliverMove(task) : completedFuture(null));
     }
 
     private CompletableFuture<Void> deliver(QueueRow task, ChunkRef chunk, Pin pin) {
         return client.pin(task.target(), chunk, pin, false)
                 .thenCompose(have -> have ? CompletableFuture.<Void>completedFuture(null) : send(task, chunk, pin))
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UploadReleasedException
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.fallback(UploadReleasedException.class, null));
     }
 
     /**
@@ -200,19 +186,20 @@ public final class ChunkHandoff {
     private CompletableFuture<Void> send(QueueRow task, ChunkRef chunk, Pin pin) {
         return views.ownership()
                 .map(ownership -> withTimeout("the fetch", fetcher.fetchForCopy(chunk, pin, task.target(), ownership)))
-                .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("no view yet")))
+                .orElseGet(() -> failedFuture(new IllegalStateException("no view yet")))
                 .thenCompose(copy -> awaitBandwidth(task, chunk)
                         .thenCompose(
                                 permitted -> withTimeout("the put", putAndRelease(task.target(), chunk, copy.bytes())))
                         .thenRun(() -> count(copy.source(), task.target(), chunk)))
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(new CopyFailedException(chunk, task.target(), failure)));
+                .exceptionallyCompose(Futures.fallback(CorruptFileException.class, null))
+                // A retry costs as much as this try. So the failure gets a type after which the queue's pauses grow.
+                .exceptionallyCompose(failure -> failedFuture(new IllegalStateException(
+                        "chunk " + chunk.id() + " could not be copied to " + task.target() + ": " + failure, failure)));
     }
 
     /** Returns a copy of the future, because the call still reads the buffer after a timeout has ended that copy. */
     private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, LentBuffer buffer) {
-        return client.put(target, chunk.id(), buffer.bytes())
+        return client.put(target, chunk.id(), Optional.empty(), buffer.bytes())
                 .whenComplete((done, failure) -> buffer.release())
                 .copy();
     }

@@ -1,18 +1,10 @@
 package io.keplerfs.replication;
 
-import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Message;
-import io.keplerfs.spi.Pin;
-import io.keplerfs.values.ChunkId;
-import io.keplerfs.values.VersionId;
-import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the requests about chunks and uploads, and their answers.
+ * The formats of the requests about chunks and uploads, and the codes in their answers.
  *
  * <pre>
  * pin      u8 kind | chunk | uint size | bool new | pin                -> u8 1 have it, 0 send it, 2 the upload was released,
@@ -24,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
  * confirm  u8 kind | list of uuid upload                               -> for each u8 0
  * state    u8 kind | list of uuid upload                               -> for each u8 0 unknown, 1 confirmed, 2 released
- * pin      uuid upload | text bucket | text key
  * </pre>
  *
  * <p>New bytes belong to an upload that is still running. Others are copies of acknowledged chunks, for which more room is
@@ -43,59 +34,7 @@ final class ChunkMessages {
 
     private ChunkMessages() {}
 
-    static Message pin(ChunkRef chunk, Pin pin, boolean newBytes) {
-        WireWriter out = new WireWriter()
-                .u8(MessageKind.PIN.code())
-                .chunk(chunk.id())
-                .uint(chunk.sizeBytes())
-                .bool(newBytes);
-        write(out, pin);
-        return Message.of(out.toBuffer());
-    }
-
-    static Message pinStored(List<ChunkId> chunks, Pin pin) {
-        WireWriter out = new WireWriter().u8(MessageKind.PIN_STORED.code());
-        write(out, pin);
-        return Message.of(out.list(chunks, WireWriter::chunk).toBuffer());
-    }
-
-    /** @param pin null for a copy, whose reference the owner has recorded before */
-    static Message put(ChunkId chunk, @Nullable Pin pin, ByteBuffer bytes) {
-        WireWriter out =
-                new WireWriter().u8(MessageKind.CHUNK_PUT.code()).chunk(chunk).bool(pin != null);
-        if (pin != null) {
-            write(out, pin);
-        }
-        return new Message(out.toBuffer(), bytes);
-    }
-
-    static Message get(ChunkId chunk, int offset, int length, boolean verify) {
-        return Message.of(new WireWriter()
-                .u8(MessageKind.CHUNK_GET.code())
-                .chunk(chunk)
-                .uint(offset)
-                .uint(length)
-                .bool(verify)
-                .toBuffer());
-    }
-
-    /** A message of one of the kinds that are about whole uploads. */
-    static Message about(MessageKind kind, List<VersionId> uploads) {
-        return Message.of(new WireWriter()
-                .u8(kind.code())
-                .list(uploads, WireWriter::version)
-                .toBuffer());
-    }
-
     static Message code(int value) {
-        return Message.of(new WireWriter().u8(value).toBuffer());
-    }
-
-    static void write(WireWriter out, Pin pin) {
-        out.version(pin.upload()).text(pin.bucket()).text(pin.key());
-    }
-
-    static Pin readPin(WireReader in) {
-        return new Pin(in.version(), in.text(), in.text());
+        return new WireWriter().u8(value).toMessage();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.replication;
 
+import io.keplerfs.Durability;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.values.NodeId;
 import java.util.Collections;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Tracks one chunk on its way to its owners. Confined to the loop. */
 public final class ChunkWrite {
@@ -16,8 +18,14 @@ public final class ChunkWrite {
     private final Set<NodeId> lacking = new TreeSet<>();
     private final Set<NodeId> acked = new TreeSet<>();
 
-    ChunkWrite(Set<NodeId> targets) {
-        lacking.addAll(targets);
+    private final List<List<NodeId>> sets;
+    private final boolean all;
+
+    /** @param sets the chunk is durable on a majority of each of them, or on all their nodes */
+    ChunkWrite(List<List<NodeId>> owners, List<List<NodeId>> sets, Durability durability) {
+        owners.forEach(lacking::addAll);
+        this.sets = sets;
+        this.all = durability == Durability.ALL;
     }
 
     /** Completes when enough owners have the chunk on disk. Fails as unavailable if they cannot store it. */
@@ -53,13 +61,13 @@ public final class ChunkWrite {
         acked.add(node);
     }
 
-    /** Whether a majority of each set of owners has the chunk, or all of them. */
-    boolean hasEnough(List<List<NodeId>> sets, boolean all) {
-        return sets.stream()
-                .allMatch(owners -> owners.stream().filter(acked::contains).count() >= needed(owners, all));
+    /** Whether enough nodes have the chunk. */
+    boolean hasEnough() {
+        return wouldBeEnough(acked::contains);
     }
 
-    static int needed(List<NodeId> owners, boolean all) {
-        return all ? owners.size() : Ring.majority(owners.size());
+    boolean wouldBeEnough(Predicate<NodeId> has) {
+        return sets.stream()
+                .allMatch(set -> set.stream().filter(has).count() >= (all ? set.size() : Ring.majority(set.size())));
     }
 }

@@ -14,7 +14,6 @@ import io.keplerfs.view.ViewMember;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,14 +62,11 @@ public final class ChunkWriter {
     public ChunkWrite write(ChunkId chunk, ByteBuffer bytes, Pin pin, Durability durability, Ownership ownership) {
         int partition = ownership.newest().ring().partitionOf(chunk);
         List<List<NodeId>> sets = ownership.ownerSets(partition);
-        Set<NodeId> targets = new LinkedHashSet<>();
-        sets.forEach(targets::addAll);
-        ChunkWrite write = new ChunkWrite(targets);
-        boolean fast = durability == Durability.FAST;
         // A fast write is stored on this node only, even if it is no owner. The queue serves the owners.
-        List<List<NodeId>> asked = fast ? List.of(List.of(rpc.self())) : sets;
-        Set<NodeId> receivers = fast ? Set.of(rpc.self()) : targets;
-        new FanOut(write, chunk, asked, durability == Durability.ALL, ownership.newest()).send(receivers, pin, bytes);
+        List<List<NodeId>> asked = durability == Durability.FAST ? List.of(List.of(rpc.self())) : sets;
+        ChunkWrite write = new ChunkWrite(sets, asked, durability);
+        Set<NodeId> receivers = asked.stream().flatMap(List::stream).collect(Collectors.toSet());
+        new FanOut(write, chunk, ownership.newest()).send(receivers, pin, bytes);
         return write;
     }
 
@@ -83,8 +79,6 @@ public final class ChunkWriter {
     private final class FanOut {
         private final ChunkWrite write;
         private final ChunkId chunk;
-        private final List<List<NodeId>> sets;
-        private final boolean all;
         private final View view;
         private final Map<NodeId, String> failed = new TreeMap<>();
         /** Nodes that failed because their disk is full. */
@@ -95,11 +89,9 @@ public final class ChunkWriter {
         private boolean graceOver;
         private int sizeBytes;
 
-        FanOut(ChunkWrite write, ChunkId chunk, List<List<NodeId>> sets, boolean all, View view) {
+        FanOut(ChunkWrite write, ChunkId chunk, View view) {
             this.write = write;
             this.chunk = chunk;
-            this.sets = sets;
-            this.all = all;
             this.view = view;
         }
 
@@ -156,7 +148,7 @@ public final class ChunkWriter {
         }
 
         private void completeIfDecided() {
-            boolean decided = write.hasEnough(sets, all)
+            boolean decided = write.hasEnough()
                     ? write.durable().complete(null)
                     : isHopeless(failed.keySet()) && write.durable().completeExceptionally(tooFew());
             if (decided && !open.isEmpty()) {
@@ -195,10 +187,7 @@ public final class ChunkWriter {
         }
 
         private boolean isHopeless(Set<NodeId> without) {
-            return sets.stream()
-                    .anyMatch(owners -> owners.size()
-                                    - owners.stream().filter(without::contains).count()
-                            < ChunkWrite.needed(owners, all));
+            return !write.wouldBeEnough(node -> !without.contains(node));
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.keplerfs.replication;
 
+import io.keplerfs.loop.Futures;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
-import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
@@ -43,11 +43,8 @@ public record DiskUsageRpc(Rpc rpc) {
     public void serve(Store store) {
         rpc.serve(MessageKind.STATUS, (from, head, body, responder) -> {
             Store.Usage usage = store.usage();
-            responder.respond(Message.of(new WireWriter()
-                    .int64(usage.chunks())
-                    .int64(usage.chunkBytes())
-                    .bool(usage.isFull())
-                    .toBuffer()));
+            WireWriter out = new WireWriter().int64(usage.chunks()).int64(usage.chunkBytes());
+            responder.respond(out.bool(usage.isFull()).toMessage());
         });
     }
 
@@ -56,26 +53,16 @@ public record DiskUsageRpc(Rpc rpc) {
         if (!rpc.reachable(node)) {
             return CompletableFuture.completedFuture(Usage.UNKNOWN);
         }
-        Message request =
-                Message.of(new WireWriter().u8(MessageKind.STATUS.code()).toBuffer());
-        return rpc.call(node, Lane.CONTROL, request, timeout)
-                .thenApply(answer -> {
-                    WireReader in = new WireReader(answer.head());
-                    return new Usage(in.int64(), in.int64(), in.bool());
-                })
+        return rpc.call(node, Lane.CONTROL, MessageKind.STATUS.request().toMessage(), timeout)
+                .thenApply(answer -> new WireReader(answer.head()))
+                .thenApply(in -> new Usage(in.int64(), in.int64(), in.bool()))
                 .exceptionally(silent -> Usage.UNKNOWN);
     }
 
     /** The nodes among these that answer that their disks are full. While one falls silent, this takes up to half a second. */
     public CompletableFuture<Set<NodeId>> full(Collection<NodeId> nodes) {
         Set<NodeId> full = ConcurrentHashMap.newKeySet();
-        return CompletableFuture.allOf(nodes.stream()
-                        .map(node -> usage(node, FULL_TIMEOUT).thenAccept(usage -> {
-                            if (usage.full()) {
-                                full.add(node);
-                            }
-                        }))
-                        .toArray(CompletableFuture[]::new))
+        return Futures.all(nodes, node -> usage(node, FULL_TIMEOUT).thenApply(usage -> usage.full() && full.add(node)))
                 .thenApply(all -> full);
     }
 }

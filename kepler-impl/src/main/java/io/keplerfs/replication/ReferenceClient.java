@@ -2,15 +2,16 @@ package io.keplerfs.replication;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Lane;
-import io.keplerfs.spi.Message;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,9 +54,7 @@ public final class ReferenceClient {
      * that misses it asks the register when its references are old.
      */
     public CompletableFuture<Void> confirm(VersionId upload, Collection<NodeId> nodes) {
-        return CompletableFuture.allOf(nodes.stream()
-                .map(node -> ask(node, MessageKind.CONFIRM, upload).exceptionally(missed -> 0))
-                .toArray(CompletableFuture[]::new));
+        return Futures.all(nodes, node -> ask(node, MessageKind.CONFIRM, upload).exceptionally(missed -> 0));
     }
 
     /** Asks these nodes what they know about the upload. Never fails. */
@@ -98,8 +97,8 @@ public final class ReferenceClient {
     }
 
     private void send(Destination to, List<Request> requests) {
-        Message message = ChunkMessages.about(to.kind(), Lists.transform(requests, Request::upload));
-        rpc.call(to.node(), Lane.CONTROL, message, ChunkClient.PIN_TIMEOUT)
+        WireWriter head = to.kind().request().list(requests, (out, request) -> out.version(request.upload()));
+        rpc.call(to.node(), Lane.CONTROL, head.toMessage(), ChunkClient.PIN_TIMEOUT)
                 .thenApply(answer -> new WireReader(answer.head()))
                 .thenAccept(codes -> requests.forEach(request -> request.code().complete(codes.u8())))
                 .exceptionally(failure -> {

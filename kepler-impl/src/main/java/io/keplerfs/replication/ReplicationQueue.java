@@ -1,5 +1,7 @@
 package io.keplerfs.replication;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.Rpc;
@@ -96,7 +98,7 @@ public final class ReplicationQueue {
     private final Store store;
     private final Supplier<Set<NodeId>> targets;
     private final Map<String, Handler> handlers = new HashMap<>();
-    private final Set<String> withoutTimeout = new HashSet<>();
+
     private final Set<String> optional = new HashSet<>();
     private final Set<NodeId> busyWithSmall = new HashSet<>();
     private final Set<NodeId> busyWithCopies = new HashSet<>();
@@ -169,7 +171,7 @@ public final class ReplicationQueue {
 
     /** Sets the handler for one kind of task. Called before {@link #start}. */
     public void handle(String kind, Handler handler) {
-        handlers.put(kind, handler);
+        handlers.put(kind, task -> loop.withTimeout(LONGEST_DELIVERY, "task " + kind, handler.handle(task)));
     }
 
     /**
@@ -188,8 +190,7 @@ public final class ReplicationQueue {
 
     /** As {@link #handle}, for tasks that may wait long for more urgent ones. The handler limits each of its steps. */
     void handleWithoutTimeout(String kind, Handler handler) {
-        handle(kind, handler);
-        withoutTimeout.add(kind);
+        handlers.put(kind, handler);
     }
 
     /** Starts to deliver. Called once. */
@@ -282,27 +283,22 @@ public final class ReplicationQueue {
      * the first ones may be durable. Thread-safe.
      */
     public CompletableFuture<Void> add(List<QueueRow> tasks) {
-        return add(tasks, 0);
+        CompletableFuture<Void> added = CompletableFuture.completedFuture(null);
+        for (List<QueueRow> some : Lists.partition(tasks, ADDED_TOGETHER)) {
+            added = added.thenCompose(before -> store.write(tables -> enqueue(tables, some)))
+                    .thenRun(this::wakeUp);
+        }
+        return added;
     }
 
-    private CompletableFuture<Void> add(List<QueueRow> tasks, int from) {
-        if (from >= tasks.size()) {
-            return CompletableFuture.completedFuture(null);
+    private boolean enqueue(Store.Transaction tables, List<QueueRow> tasks) {
+        for (QueueRow task : tasks) {
+            tables.enqueue(task);
+            if (inFlight.contains(Identity.of(task))) {
+                addedAgain.put(Identity.of(task), task);
+            }
         }
-        int to = Math.min(tasks.size(), from + ADDED_TOGETHER);
-        return store.write(tables -> {
-                    tasks.subList(from, to).forEach(task -> {
-                        tables.enqueue(task);
-                        if (inFlight.contains(Identity.of(task))) {
-                            addedAgain.put(Identity.of(task), task);
-                        }
-                    });
-                    return true;
-                })
-                .thenCompose(added -> {
-                    loop.execute(this::deliverDue);
-                    return add(tasks, to);
-                });
+        return true;
     }
 
     /** A new task, due at once. Thread-safe. */
@@ -325,7 +321,7 @@ public final class ReplicationQueue {
             return;
         }
         reading = true;
-        Set<NodeId> reachable = waiting < LONG_QUEUE ? Set.of() : reachable();
+        Set<NodeId> reachable = waiting < LONG_QUEUE ? Set.of() : Set.copyOf(Sets.filter(served(), rpc::reachable));
         loop.when(store.read(tables -> Counts.at(tables, reachable)), (counts, failure) -> {
             reading = false;
             if (counts != null) {
@@ -370,21 +366,11 @@ public final class ReplicationQueue {
         return served;
     }
 
-    private Set<NodeId> reachable() {
-        Set<NodeId> reachable = served();
-        reachable.removeIf(target -> !rpc.reachable(target));
-        return reachable;
-    }
-
     private void noteReachable(Set<NodeId> served) {
         long now = loop.nanoTime();
         lastReachedNanos.keySet().retainAll(served);
         for (NodeId target : served) {
-            if (rpc.reachable(target)) {
-                lastReachedNanos.put(target, now);
-            } else {
-                lastReachedNanos.putIfAbsent(target, now);
-            }
+            lastReachedNanos.merge(target, now, (before, present) -> rpc.reachable(target) ? present : before);
         }
     }
 
@@ -486,21 +472,17 @@ public final class ReplicationQueue {
     private CompletableFuture<Boolean> copy(QueueRow task) {
         return deliver(task).thenApply(succeeded -> {
             window.release(task);
-            noteResult(task.target(), task, succeeded);
+            if (succeeded) {
+                failing.remove(task.target());
+                copiesDone++;
+                bytesDone += task.bytes();
+                bytesDoneByKind.merge(task.kind(), task.bytes(), Long::sum);
+            } else {
+                failing.add(task.target());
+            }
             serveWaiting();
             return succeeded;
         });
-    }
-
-    private void noteResult(NodeId target, QueueRow task, boolean succeeded) {
-        if (succeeded) {
-            failing.remove(target);
-            copiesDone++;
-            bytesDone += task.bytes();
-            bytesDoneByKind.merge(task.kind(), task.bytes(), Long::sum);
-        } else {
-            failing.add(target);
-        }
     }
 
     private void serveWaiting() {
@@ -525,28 +507,18 @@ public final class ReplicationQueue {
 
     private CompletableFuture<Void> deliverOne(QueueRow task) {
         Handler handler = handlers.get(task.kind());
-        if (handler == null) {
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException("this version knows no task of kind " + task.kind()));
-        }
-        try {
-            CompletableFuture<Void> delivered = handler.handle(task);
-            return withoutTimeout.contains(task.kind())
-                    ? delivered
-                    : loop.withTimeout(LONGEST_DELIVERY, "task " + task.kind() + " for " + task.target(), delivered);
-        } catch (RuntimeException malformed) {
-            return CompletableFuture.failedFuture(malformed);
-        }
+        return handler == null
+                ? CompletableFuture.failedFuture(
+                        new IllegalStateException("this version knows no task of kind " + task.kind()))
+                : CompletableFuture.completedFuture(task).thenCompose(handler::handle);
     }
 
     private boolean finish(Store.Transaction tables, QueueRow task, @Nullable Throwable failure) {
         inFlight.remove(Identity.of(task));
         QueueRow again = addedAgain.remove(Identity.of(task));
-        if (failure == null) {
-            if (again == null) {
-                tables.dequeue(task.kind(), task.id(), task.target());
-            }
-        } else {
+        if (failure == null && again == null) {
+            tables.dequeue(task.kind(), task.id(), task.target());
+        } else if (failure != null) {
             int attempts = nothingWasSent(failure) ? 1 : task.attempts() + 1;
             log.debug(
                     "task {} for {} failed, attempt {}: {}", task.kind(), task.target(), attempts, failure.toString());

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /** Pins chunks that the cluster has already under one more upload, with one request to each owner. Confined to the loop. */
 public final class StoredChunkPins {
@@ -22,28 +21,26 @@ public final class StoredChunkPins {
 
     private final Loop loop;
     private final Rpc rpc;
-    private final Ownership ownership;
-    private final boolean all;
     private final Map<ChunkId, ChunkWrite> writes = new TreeMap<>();
     private final CompletableFuture<Map<ChunkId, ChunkWrite>> result = new CompletableFuture<>();
     private int unanswered;
 
-    public StoredChunkPins(Loop loop, Rpc rpc, Durability durability, Ownership ownership) {
+    public StoredChunkPins(Loop loop, Rpc rpc) {
         this.loop = loop;
         this.rpc = rpc;
-        this.ownership = ownership;
-        this.all = durability == Durability.ALL;
     }
 
     /**
      * Asks the owners. Called once. Never fails: a chunk whose write is not {@link ChunkWrite#durable} lacks pins or copies, and the
      * caller must send its bytes.
      */
-    public CompletableFuture<Map<ChunkId, ChunkWrite>> pin(List<ChunkRef> chunks, Pin pin) {
-        chunks.forEach(chunk -> writes.computeIfAbsent(
-                chunk.id(),
-                id -> new ChunkWrite(
-                        ownerSets(id).stream().flatMap(List::stream).collect(Collectors.toSet()))));
+    public CompletableFuture<Map<ChunkId, ChunkWrite>> pin(
+            List<ChunkRef> chunks, Pin pin, Durability durability, Ownership ownership) {
+        for (ChunkRef chunk : chunks) {
+            List<List<NodeId>> sets =
+                    ownership.ownerSets(ownership.newest().ring().partitionOf(chunk.id()));
+            writes.put(chunk.id(), new ChunkWrite(sets, sets, durability));
+        }
         Map<NodeId, List<ChunkId>> byOwner = new TreeMap<>();
         writes.forEach((id, write) -> write.lacking()
                 .forEach(owner -> byOwner.computeIfAbsent(owner, first -> new ArrayList<>())
@@ -51,7 +48,7 @@ public final class StoredChunkPins {
         byOwner.keySet().removeIf(owner -> !rpc.reachable(owner));
         unanswered = byOwner.size();
         byOwner.forEach((owner, ids) -> loop.when(
-                new ChunkClient(rpc).pinStored(owner, ids, pin, ChunkClient.BULK_SILENCE),
+                new ChunkClient(rpc).pinStored(owner, ids, pin),
                 (held, failure) -> answered(owner, held == null ? List.of() : held)));
         if (byOwner.isEmpty()) {
             finish();
@@ -68,7 +65,7 @@ public final class StoredChunkPins {
         for (ChunkId id : held) {
             ChunkWrite write = Objects.requireNonNull(writes.get(id));
             write.ack(owner);
-            if (write.hasEnough(ownerSets(id), all)) {
+            if (write.hasEnough()) {
                 write.durable().complete(null);
             }
         }
@@ -77,9 +74,5 @@ public final class StoredChunkPins {
         } else if (writes.values().stream().allMatch(write -> write.durable().isDone())) {
             loop.schedule(ChunkWriter.LEAST_GRACE, this::finish);
         }
-    }
-
-    private List<List<NodeId>> ownerSets(ChunkId chunk) {
-        return ownership.ownerSets(ownership.newest().ring().partitionOf(chunk));
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.replication;
 
+import io.keplerfs.loop.Futures;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
@@ -25,14 +26,12 @@ public final class UploadReferences {
 
     /** Records that the uploads were committed. */
     public static CompletableFuture<Void> confirm(Store store, List<VersionId> uploads) {
-        return CompletableFuture.allOf(
-                uploads.stream().map(upload -> confirm(store, upload, null)).toArray(CompletableFuture[]::new));
+        return Futures.all(uploads, upload -> confirm(store, upload, null));
     }
 
     private static CompletableFuture<Void> confirm(Store store, VersionId upload, @Nullable ChunkId after) {
         return store.write(tables -> tables.confirm(upload, after, STEP))
-                .thenCompose(last -> last.map(chunk -> confirm(store, upload, chunk))
-                        .orElseGet(() -> CompletableFuture.completedFuture(null)));
+                .thenCompose(Futures.ifPresent(last -> confirm(store, upload, last)));
     }
 
     /**

@@ -6,7 +6,6 @@ import io.keplerfs.values.VersionId;
 /** Tells which references this node must keep even if other nodes want them released. Implemented where files are known. */
 @FunctionalInterface
 public interface UploadRetention {
-    UploadRetention NOTHING = (tables, upload) -> false;
 
     /**
      * Whether the references of the upload must stay on this node, although another node has found that the upload can never be

@@ -1,5 +1,7 @@
 package io.keplerfs.rpc;
 
+import io.keplerfs.wire.WireWriter;
+
 /** The first byte of every request between nodes. A number is never reused. */
 public enum MessageKind {
     /** Register: promise a ballot, tell the accepted value. */
@@ -59,5 +61,10 @@ public enum MessageKind {
 
     public int code() {
         return code;
+    }
+
+    /** Begins the head of a request of this kind. */
+    public WireWriter request() {
+        return new WireWriter().u8(code);
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.rpc;
 
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
@@ -7,6 +8,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -19,6 +21,20 @@ public interface Rpc {
 
     /** Registers the server of a kind. Once per kind, before any message can arrive. */
     void serve(MessageKind kind, Server server);
+
+    /** As {@link #serve}, for a server that returns its answer. If that fails, the caller gets the message of the failure. */
+    default void answer(MessageKind kind, AsyncServer server) {
+        serve(
+                kind,
+                (from, head, body, responder) -> server.answer(from, head, body).whenComplete((answer, failure) -> {
+                    Throwable cause = CompletionFailures.unwrap(failure);
+                    if (cause == null) {
+                        responder.respond(answer);
+                    } else {
+                        responder.fail(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+                    }
+                }));
+    }
 
     /**
      * Calls a node. The first byte of the head is the code of the kind. Fails like {@link Transport#call}, and at once as not
@@ -45,5 +61,11 @@ public interface Rpc {
          * @param body the bulk bytes, which belong to the server until it answers
          */
         void handle(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder);
+    }
+
+    /** A {@link Server} that returns its answer. */
+    @FunctionalInterface
+    interface AsyncServer {
+        CompletableFuture<Message> answer(NodeId from, WireReader head, ByteBuffer body);
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.wire;
 
 import com.google.common.base.Utf8;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeAddress;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -131,6 +133,23 @@ public final class WireReader {
             values.add(element.apply(this));
         }
         return values;
+    }
+
+    public Pin pin() {
+        return new Pin(version(), text(), text());
+    }
+
+    public <T> Optional<T> optional(Function<WireReader, T> element) {
+        return bool() ? Optional.of(element.apply(this)) : Optional.empty();
+    }
+
+    /** Reads the number of a format, which must be this one. */
+    public WireReader format(String what, int known) {
+        int format = u8();
+        if (format != known) {
+            throw new MalformedMessageException(what + " format " + format + ", this version reads " + known);
+        }
+        return this;
     }
 
     /** Reads a constant of an enum by its ordinal. */

@@ -1,6 +1,8 @@
 package io.keplerfs.wire;
 
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeAddress;
@@ -11,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -28,6 +31,8 @@ import java.util.function.BiConsumer;
  * list      uint count, then the elements
  * address   text host, uint http port, uint gossip port, uint transfer port
  * register  text bucket, uint shard, text key
+ * pin       uuid upload, text bucket, text key
+ * optional  bool present, then the value if it is
  * </pre>
  */
 public final class WireWriter {
@@ -121,6 +126,16 @@ public final class WireWriter {
         return text(value.bucket()).uint(value.shard()).text(value.key());
     }
 
+    public WireWriter pin(Pin value) {
+        return version(value.upload()).text(value.bucket()).text(value.key());
+    }
+
+    public <T> WireWriter optional(Optional<T> value, BiConsumer<WireWriter, T> element) {
+        bool(value.isPresent());
+        value.ifPresent(present -> element.accept(this, present));
+        return this;
+    }
+
     public <T> WireWriter list(List<T> values, BiConsumer<WireWriter, T> element) {
         uint(values.size());
         values.forEach(value -> element.accept(this, value));
@@ -138,6 +153,11 @@ public final class WireWriter {
     /** Returns the written bytes without a copy. Nothing may be written afterwards. */
     public ByteBuffer toBuffer() {
         return ByteBuffer.wrap(bytes, 0, size);
+    }
+
+    /** Returns a message with the written bytes as its head. Nothing may be written afterwards. */
+    public Message toMessage() {
+        return Message.of(toBuffer());
     }
 
     /** Leaves room after a large value, so that the few bytes that follow it cause no further copy. */

@@ -41,7 +41,7 @@ class PlantedJoinBugsTest {
                 "JoinLifeCycleTest#aCopyOfLostChunksIsRefused"),
         ONE_OWNER_IS_ENOUGH(
                 "replication/StoredChunkPins",
-                "write.hasEnough(ownerSets(id), all)",
+                "write.hasEnough()",
                 "true",
                 "JoinLifeCycleTest#aCopyBringsBackChunksThatTooFewOwnersHold"),
         A_SILENT_OWNER_GETS_NO_HINT(

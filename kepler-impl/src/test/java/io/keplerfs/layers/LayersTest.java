@@ -57,7 +57,7 @@ class LayersTest {
         layers.put("tls", List.of());
         layers.put("lobby", List.of());
         layers.put("ring", List.of("wire"));
-        layers.put("rpc", List.of("wire"));
+        layers.put("rpc", List.of("loop", "wire"));
         List<String> pure = List.of("loop", "wire", "ring", "rpc");
         layers.put("swim", List.of("wire", "lobby"));
         layers.put("tcp", List.of("wire", "lobby", "tls"));

@@ -210,7 +210,7 @@ class ListingFigures {
         int rows = 0;
         boolean more = true;
         while (more && rows < PAGE) {
-            ListResult.Page found = list(owners, kind, after, LISTER_BATCH);
+            ListResult found = list(owners, kind, after, LISTER_BATCH);
             rows += found.entries().size();
             more = found.more();
             after = more
@@ -223,11 +223,11 @@ class ListingFigures {
         return rows;
     }
 
-    private static ListResult.Page list(OwnersInProcess owners, Kind kind, String after, int limit) {
+    private static ListResult list(OwnersInProcess owners, Kind kind, String after, int limit) {
         ListResult result = owners.registers()
                 .list("photos", SHARDS, kind.fold(), after, limit, true, Duration.ofMinutes(1))
                 .join();
-        return (ListResult.Page) result;
+        return result;
     }
 
     /**

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,7 +113,7 @@ class ChunkServerTest {
 
     @Test
     void onlyTheOwnUploadsOfANodeAreNotHashedAgain() {
-        new ChunkClient(owner).put(OWNER, CHUNK, BYTES);
+        new ChunkClient(owner).put(OWNER, CHUNK, Optional.empty(), BYTES);
         other.store(OWNER, CHUNK, PIN, BYTES, false);
         settle();
         assertThat(waiting).doesNotContainKey("writeHashedChunk");

@@ -5,7 +5,9 @@ import static io.keplerfs.sim.SimCluster.bytes;
 import static io.keplerfs.sim.SimCluster.id;
 import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
@@ -43,12 +45,11 @@ class ListingTest {
         write(key, Change.overwriteWith(bytes("of " + key)));
     }
 
-    private ListResult.Page page(String prefix, String after, int limit) {
-        return (ListResult.Page)
-                cluster.await(cluster.at(5).list("photos", SHARDS, new Fold(prefix, ""), after, limit, true, TIMEOUT));
+    private ListResult page(String prefix, String after, int limit) {
+        return cluster.await(cluster.at(5).list("photos", SHARDS, new Fold(prefix, ""), after, limit, true, TIMEOUT));
     }
 
-    private static List<String> keys(ListResult.Page page) {
+    private static List<String> keys(ListResult page) {
         return page.entries().stream().map(Entry::key).toList();
     }
 
@@ -56,7 +57,7 @@ class ListingTest {
     void keysOfAllShardsComeInByteOrderWithTheirPayloads() {
         List.of("b", "a", "c/1", "ä", "😀", "\uffee").forEach(this::put);
 
-        ListResult.Page page = page("", "", 100);
+        ListResult page = page("", "", 100);
         assertThat(keys(page)).containsExactly("a", "b", "c/1", "ä", "\uffee", "😀");
         assertThat(page.more()).isFalse();
         assertThat(page.entries().get(2).value().payload()).isEqualTo(bytes("of c/1"));
@@ -79,7 +80,7 @@ class ListingTest {
         }
 
         List<String> listed = new ArrayList<>();
-        ListResult.Page page = page("", "", 70);
+        ListResult page = page("", "", 70);
         while (true) {
             listed.addAll(keys(page));
             if (!page.more()) {
@@ -101,7 +102,7 @@ class ListingTest {
         for (int reader = 1; reader <= 5; reader++) {
             ListResult result =
                     cluster.await(cluster.at(reader).list("photos", SHARDS, new Fold("", ""), "", 10, true, TIMEOUT));
-            assertThat(keys((ListResult.Page) result)).containsExactly("b");
+            assertThat(keys(result)).containsExactly("b");
         }
     }
 
@@ -110,9 +111,9 @@ class ListingTest {
         for (int reader = 1; reader <= 5; reader++) {
             List<String> shown = new ArrayList<>();
             String after = "";
-            ListResult.Page page;
+            ListResult page;
             do {
-                page = (ListResult.Page) cluster.await(
+                page = cluster.await(
                         cluster.at(reader).list("photos", SHARDS, new Fold(prefix, "/"), after, limit, true, TIMEOUT));
                 assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
                 for (Entry entry : page.entries()) {
@@ -269,9 +270,9 @@ class ListingTest {
 
         ListResult result =
                 cluster.await(cluster.at(5).list("photos", SHARDS, new Fold("", "/"), "", 10, true, TIMEOUT));
-        Entry folder = ((ListResult.Page) result).entries().get(0);
+        Entry folder = result.entries().get(0);
         assertThat(folder).isEqualTo(new Entry("a/1", Ballot.ZERO, RegisterValue.NONE));
-        Entry file = ((ListResult.Page) result).entries().get(1);
+        Entry file = result.entries().get(1);
         assertThat(file.value().payload()).isEqualTo(bytes("of b"));
         assertThat(file.accepted().isZero()).isFalse();
     }
@@ -358,7 +359,7 @@ class ListingTest {
         ListResult result =
                 cluster.await(cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, false, TIMEOUT));
 
-        Entry entry = ((ListResult.Page) result).entries().get(0);
+        Entry entry = result.entries().get(0);
         assertThat(entry.value().payload()).isEqualTo(summary);
         assertThat(page("", "", 10).entries().get(0).value().payload()).isEqualTo(payload.toBytes());
         assertThat(entry.value().id()).isEqualTo(version(1));
@@ -388,9 +389,9 @@ class ListingTest {
         cluster.node(1).crash();
         cluster.node(3).crash();
 
-        ListResult result = cluster.await(
-                cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, true, Duration.ofMillis(300)));
-        assertThat(result).isInstanceOf(ListResult.Unavailable.class);
-        assertThat(((ListResult.Unavailable) result).reason()).contains("photos", "2 of 3 owners are needed");
+        var listing = cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, true, Duration.ofMillis(300));
+        assertThatThrownBy(() -> cluster.await(listing))
+                .hasCauseInstanceOf(UnavailableException.class)
+                .hasMessageContainingAll("photos", "2 of 3 owners are needed");
     }
 }

@@ -6,6 +6,7 @@ import static io.keplerfs.sim.SimCluster.id;
 import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.WriteFateResult;
@@ -223,8 +224,8 @@ class RegisterScenarioTest {
         cluster.network.courier((from, to, kind) -> to.equals(id(2)) ? Courier.LOST : 0);
         int successors = cluster.swap(3, 1, 3) instanceof ChangeResult.Done ? 1 : 0;
         cluster.network.courier((from, to, kind) -> to.equals(id(4)) ? Courier.LOST : 0);
-        WriteFateResult fate = cluster.await(cluster.at(3).resolve(KEY, version(2), TIMEOUT));
-        return ((WriteFateResult.Resolved) fate).fate() == WriteFateResult.Fate.CURRENT ? successors + 1 : successors;
+        WriteFateResult fate = cluster.await(cluster.at(3).resolve(KEY, version(2), BallotWindow.ANY, TIMEOUT));
+        return fate.fate() == WriteFateResult.Fate.CURRENT ? successors + 1 : successors;
     }
 
     @Test

@@ -8,6 +8,7 @@ import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
@@ -63,8 +64,9 @@ class RegistersTest {
     }
 
     private Fate fate(int node, int version) {
-        WriteFateResult settled = cluster.await(cluster.at(node).resolve(KEY, version(version), TIMEOUT));
-        return ((WriteFateResult.Resolved) settled).fate();
+        WriteFateResult settled =
+                cluster.await(cluster.at(node).resolve(KEY, version(version), BallotWindow.ANY, TIMEOUT));
+        return settled.fate();
     }
 
     private void loseRequests(MessageKind lost, NodeId... owners) {
@@ -116,7 +118,7 @@ class RegistersTest {
         loseRequests(MessageKind.QUERY, id(silent));
         var read = cluster.at(5).read(KEY, TIMEOUT);
         cluster.pass(Duration.ofMillis(60));
-        assertThat(read).isCompletedWithValueMatching(ReadResult.Value.class::isInstance);
+        assertThat(read).isCompleted();
     }
 
     @ParameterizedTest
@@ -153,8 +155,8 @@ class RegistersTest {
         cluster.pass(Duration.ofSeconds(1));
 
         ReadResult read = cluster.await(cluster.at(3).read(KEY, TIMEOUT));
-        assertThat(((ReadResult.Value) read).value().id()).isEqualTo(version(1));
-        assertThat(((ReadResult.Value) read).behind()).containsExactly(id(3));
+        assertThat(read.value().id()).isEqualTo(version(1));
+        assertThat(read.behind()).containsExactly(id(3));
     }
 
     @Test
@@ -166,7 +168,8 @@ class RegistersTest {
         assertThat(result).isInstanceOf(Unavailable.class);
         assertThat(((Unavailable) result).reason())
                 .contains("photos/sunset.jpg", version(1).toString(), id(2).toString(), "Nothing was changed");
-        assertThat(cluster.await(cluster.at(4).read(KEY, TIMEOUT))).isInstanceOf(ReadResult.Unavailable.class);
+        assertThatThrownBy(() -> cluster.await(cluster.at(4).read(KEY, TIMEOUT)))
+                .hasCauseInstanceOf(UnavailableException.class);
         assertThat(cluster.requests("ACCEPT") + cluster.requests("QUERY")).isZero();
     }
 
@@ -459,7 +462,9 @@ class RegistersTest {
     }
 
     private boolean offer(Done done) {
-        return cluster.await(cluster.at(4).offer(KEY, done.ballot(), done.value(), id(3), TIMEOUT));
+        var offered = cluster.await(cluster.at(4).offer(KEY, done.ballot(), done.value(), id(3), TIMEOUT));
+        assertThat(offered).isNotEqualTo(Registers.OfferResult.TURNED_AWAY);
+        return offered == Registers.OfferResult.TAKEN;
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -41,7 +40,7 @@ class RivalsTest {
         if (calls > 0) {
             cluster.at(node)
                     .read(KEY, TIMEOUT)
-                    .thenCompose(read -> replace(node, ((ReadResult.Value) read).value()))
+                    .thenCompose(read -> replace(node, read.value()))
                     .thenAccept(result -> {
                         results.add(result);
                         replace(node, calls - 1);

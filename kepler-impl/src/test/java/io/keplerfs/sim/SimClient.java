@@ -1,5 +1,8 @@
 package io.keplerfs.sim;
 
+import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ReadResult;
@@ -132,7 +135,7 @@ final class SimClient {
         work.apply(registers).whenComplete((result, failure) -> {
             if (!over[0]) {
                 over[0] = true;
-                if (failure != null) {
+                if (failure != null && !(CompletionFailures.unwrap(failure) instanceof UnavailableException)) {
                     history.violation("an operation failed with " + failure);
                 }
                 ended.accept(result);
@@ -159,8 +162,8 @@ final class SimClient {
     }
 
     void read(Call call, Runnable then) {
-        this.<ReadResult>onNode(registers -> registers.read(key, timeout()), result -> {
-            if (result instanceof ReadResult.Value found) {
+        this.<ReadResult>onNode(registers -> registers.read(key, timeout()), found -> {
+            if (found != null) {
                 call.seen = lastSeen = found.value().id();
                 call.end(Result.DONE, loop.nowNanos());
             }
@@ -235,17 +238,18 @@ final class SimClient {
 
     private void settle(Call call, Runnable then) {
         Call look = history.call(Kind.GET, call.id, call.client + " settles", loop.nowNanos());
-        this.<WriteFateResult>onNode(registers -> registers.resolve(key, call.id, timeout()), settled -> {
-            if (settled instanceof WriteFateResult.Resolved sealed) {
-                look.seen = sealed.current().id();
-                look.end(Result.DONE, loop.nowNanos());
-                switch (sealed.fate()) {
-                    case CURRENT, SUPERSEDED -> call.end(Result.DONE, loop.nowNanos());
-                    case NEVER -> call.end(Result.NOTHING_HAPPENED, loop.nowNanos());
-                    case PERHAPS -> {}
-                }
-            }
-            then.run();
-        });
+        this.<WriteFateResult>onNode(
+                registers -> registers.resolve(key, call.id, BallotWindow.ANY, timeout()), settled -> {
+                    if (settled != null) {
+                        look.seen = settled.current().id();
+                        look.end(Result.DONE, loop.nowNanos());
+                        switch (settled.fate()) {
+                            case CURRENT, SUPERSEDED -> call.end(Result.DONE, loop.nowNanos());
+                            case NEVER -> call.end(Result.NOTHING_HAPPENED, loop.nowNanos());
+                            case PERHAPS -> {}
+                        }
+                    }
+                    then.run();
+                });
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
 import io.keplerfs.sim.SimNetwork.Weather;
@@ -106,7 +105,7 @@ final class SimCluster {
     }
 
     RegisterValue read(int node) {
-        return ((ReadResult.Value) await(at(node).read(KEY, TIMEOUT))).value();
+        return await(at(node).read(KEY, TIMEOUT)).value();
     }
 
     /** The number of requests of this kind that have arrived so far. */

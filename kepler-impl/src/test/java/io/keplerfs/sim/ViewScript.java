@@ -2,7 +2,6 @@ package io.keplerfs.sim;
 
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.Registers;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.ring.RingMember;
@@ -176,10 +175,10 @@ final class ViewScript implements ViewNode.World {
     String read(int at, RegisterKey key) {
         await(() -> node(at).registers() != null);
         Registers registers = Objects.requireNonNull(node(at).registers());
-        ReadResult result = get(registers.read(key, Duration.ofSeconds(5)));
-        return result instanceof ReadResult.Value found
-                ? new String(found.value().payload(), StandardCharsets.UTF_8)
-                : result.toString();
+        return get(registers
+                .read(key, Duration.ofSeconds(5))
+                .thenApply(found -> new String(found.value().payload(), StandardCharsets.UTF_8))
+                .exceptionally(Throwable::toString));
     }
 
     @Override
