@@ -3,18 +3,17 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.RegisterValue;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,20 +56,15 @@ final class BucketCatalog {
         }
         // A partition may separate this node from the owners of the record, but not from those of a file. Then files of
         // a cached bucket can still be read and written.
-        Duration shorter = timeout.compareTo(CHECK_TIMEOUT) < 0 ? timeout : CHECK_TIMEOUT;
-        return newest(bucket, shorter)
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof UnavailableException
-                        ? completedFuture(cached.record())
-                        : failedFuture(failure));
+        return newest(bucket, Comparators.min(timeout, CHECK_TIMEOUT))
+                .exceptionallyCompose(Futures.fallback(UnavailableException.class, cached.record()));
     }
 
     /** As {@link #require}, but also completes for a deleted bucket. For the cleanup after its files. */
     CompletableFuture<BucketRecord> requireEvenDeleted(String bucket, Duration timeout) {
         return require(bucket, timeout)
                 // Only an empty bucket can be deleted. So none of its files is committed, whichever register is asked.
-                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
-                        ? completedFuture(BucketRecord.UNRECORDED)
-                        : failedFuture(failure));
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED));
     }
 
     private CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
@@ -107,14 +101,11 @@ final class BucketCatalog {
 
     /** A bucket that is unknown here may exist: this node may not own its record, or its copy may be old. */
     private CompletableFuture<BucketRecord> askOwners(String bucket, Duration timeout) {
-        return require(bucket, timeout).exceptionallyCompose(failure -> {
-            Throwable cause = Objects.requireNonNullElse(CompletionFailures.unwrap(failure), failure);
-            return failedFuture(
-                    cause instanceof UnavailableException
-                            ? new UnavailableException(
-                                    "cannot tell whether bucket '" + bucket + "' exists: " + cause.getMessage(), cause)
-                            : cause);
-        });
+        String problem = "cannot tell whether bucket '" + bucket + "' exists: ";
+        return require(bucket, timeout)
+                .exceptionallyCompose(Futures.translate(
+                        UnavailableException.class,
+                        cause -> new UnavailableException(problem + cause.getMessage(), cause)));
     }
 
     /** Caches the value of a bucket's register. Empty if the bucket does not exist. */
@@ -137,19 +128,11 @@ final class BucketCatalog {
         String name = SETTING + bucket;
         node.store()
                 .read(tables -> Arrays.equals(tables.setting(name).orElse(new byte[0]), record))
-                .thenCompose(cached -> cached
-                        ? CompletableFuture.<@Nullable Void>completedFuture(null)
-                        : node.store().<@Nullable Void>write(tables -> {
-                            tables.putSetting(name, record);
-                            return null;
-                        }))
-                .whenComplete((stored, failure) -> {
-                    if (failure != null) {
-                        log.info(
-                                "bucket {} cannot be stored and will be unknown after a restart: {}",
-                                bucket,
-                                failure.toString());
-                    }
+                .thenCompose(
+                        same -> same ? completedFuture(null) : node.write(tables -> tables.putSetting(name, record)))
+                .exceptionally(failure -> {
+                    log.info("bucket {} cannot be stored for the next start: {}", bucket, failure.toString());
+                    return null;
                 });
     }
 

@@ -1,7 +1,6 @@
 package io.keplerfs.files;
 
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
@@ -33,11 +32,7 @@ record BucketRecord(long createdMillis, int shards) {
     }
 
     static BucketRecord fromBytes(byte[] bytes) {
-        WireReader in = new WireReader(bytes);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedMessageException("bucket record format " + format + ", this version reads " + FORMAT);
-        }
+        WireReader in = new WireReader(bytes).format("bucket record", FORMAT);
         return new BucketRecord(in.int64(), in.uint());
     }
 

@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.replication.ChunkRef;
@@ -15,7 +16,6 @@ import io.keplerfs.wire.LentBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -66,20 +66,14 @@ final class ChunkOffsets {
     /** The chunk that holds this byte. The future is done unless an index chunk is on its way. */
     CompletableFuture<Placed> chunkAt(long offset) {
         OpenPage known = open;
-        if (known == null
-                || offset < known.page().offset()
-                || offset >= known.page().end()) {
-            Optional<ChunkPage> page =
-                    pages.stream().filter(each -> offset < each.end()).findFirst();
-            if (page.isEmpty()) {
+        if (known == null || offset < known.page.offset() || offset >= known.page.end()) {
+            ChunkPage page = Iterables.find(pages, each -> offset < each.end(), null);
+            if (page == null) {
                 return failedFuture(corrupt(offset));
             }
-            known = new OpenPage(
-                    page.get(),
-                    chunksOf(page.get())
-                            .thenCompose(chunks -> page.get().chunkSize() > 0
-                                    ? byDivision(page.get(), chunks)
-                                    : bySearch(page.get(), chunks)));
+            var finder = chunksOf(page)
+                    .thenCompose(chunks -> page.chunkSize() > 0 ? byDivision(page, chunks) : bySearch(page, chunks));
+            known = new OpenPage(page, finder);
             open = known;
         }
         return known.finder().thenApply(finder -> finder.apply(offset));
@@ -126,16 +120,10 @@ final class ChunkOffsets {
                 .skip(Math.max(0, begun - 1))
                 .filter(page -> page.firstChunk() - limit < from)
                 .toList();
+        long skipped = needed.isEmpty() ? 0 : from - needed.get(0).firstChunk();
         List<ChunkRef> found = new ArrayList<>();
-        return node.loop()
-                .forEach(
-                        needed,
-                        page -> chunksOf(page)
-                                .thenAccept(chunks -> chunks.stream()
-                                        .skip(Math.max(0, from - page.firstChunk()))
-                                        .limit(limit - found.size())
-                                        .forEach(found::add)))
-                .thenApply(done -> found);
+        return node.forEach(needed, page -> chunksOf(page).thenAccept(found::addAll))
+                .thenApply(done -> found.stream().skip(skipped).limit(limit).toList());
     }
 
     /**
@@ -157,10 +145,9 @@ final class ChunkOffsets {
 
     /** Passes on all chunks that the file needs, index chunks included, some at a time. The step runs on the loop. */
     CompletableFuture<Void> forAll(Function<List<ChunkRef>, CompletableFuture<?>> step) {
-        return node.loop()
-                .forEach(
-                        IntStream.range(0, parts()).boxed().toList(),
-                        part -> node.loop().onLoop(part(part)).thenCompose(step::apply));
+        return node.forEach(
+                IntStream.range(0, parts()).boxed().toList(),
+                part -> node.loop().onLoop(part(part)).thenCompose(step::apply));
     }
 
     /** Passes on hints that bring every chunk to all its owners, some at a time. An owner that has the chunk refuses the copy. */

@@ -52,29 +52,19 @@ record ChunkPage(
             long first = (long) pages.size() * tree.idsPerIndex();
             long offset = first * tree.chunkSize();
             long end = Math.min(size, (first + tree.idsPerIndex()) * tree.chunkSize());
-            pages.add(new ChunkPage(
-                    offset,
-                    end,
-                    first,
-                    tree.chunkSize(),
-                    Optional.of(index),
-                    ids -> even(ids, tree.chunkSize(), end - offset)));
+            Function<ByteBuffer, List<ChunkRef>> decoder = ids -> even(ids, tree.chunkSize(), end - offset);
+            pages.add(new ChunkPage(offset, end, first, tree.chunkSize(), Optional.of(index), decoder));
         }
         return pages;
     }
 
     private static List<ChunkPage> of(Manifest.JoinedTree tree) {
         List<ChunkPage> pages = new ArrayList<>();
+        Function<ByteBuffer, List<ChunkRef>> decoder = list -> Segment.chunksOf(Segment.readAll(new WireReader(list)));
         long offset = 0;
         long first = 0;
         for (Manifest.JoinedTree.Index index : tree.indexes()) {
-            pages.add(new ChunkPage(
-                    offset,
-                    offset + index.dataBytes(),
-                    first,
-                    0,
-                    Optional.of(index.chunk()),
-                    bytes -> Segment.chunksOf(Segment.readAll(new WireReader(bytes)))));
+            pages.add(new ChunkPage(offset, offset + index.dataBytes(), first, 0, Optional.of(index.chunk()), decoder));
             offset += index.dataBytes();
             first += index.dataChunks();
         }

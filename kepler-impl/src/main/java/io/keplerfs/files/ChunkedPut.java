@@ -25,7 +25,7 @@ final class ChunkedPut {
     private final FileWriter writer;
     private final NodeContext node;
     private final PutOptions options;
-    private final Function<Upload, CompletableFuture<Manifest>> chunker;
+
     private final FileWriter.CommitGate gate;
 
     private RegisterKey register;
@@ -34,25 +34,21 @@ final class ChunkedPut {
     private Manifest manifest;
     private boolean mayAppear;
 
-    ChunkedPut(
-            FileWriter writer,
-            PutOptions options,
-            Function<Upload, CompletableFuture<Manifest>> chunker,
-            FileWriter.CommitGate gate) {
+    ChunkedPut(FileWriter writer, PutOptions options, FileWriter.CommitGate gate) {
+
         this.writer = writer;
         this.node = writer.node();
         this.options = options;
-        this.chunker = chunker;
         this.gate = gate;
     }
 
     /** The stages of a put, in order. */
-    CompletableFuture<FileInfo> run(String bucket, String key) {
+    CompletableFuture<FileInfo> run(String bucket, String key, Function<Upload, CompletableFuture<Manifest>> chunker) {
         return findRegister(bucket, key)
                 .thenCompose(found -> writer.checkConditionEarly(register, options))
                 .thenCompose(holds -> chooseVersion())
                 .thenCompose(chosen -> beginUpload())
-                .thenCompose(begun -> storeChunks())
+                .thenCompose(begun -> storeChunks(chunker))
                 .thenCompose(stored -> gate.pass(version, manifest))
                 // The point of no return. From here on the file may appear, even if this node crashes.
                 .thenComposeAsync(this::commit, node.loop()::execute)
@@ -73,7 +69,7 @@ final class ChunkedPut {
                 .thenAccept(begun -> upload = begun);
     }
 
-    private CompletableFuture<Void> storeChunks() {
+    private CompletableFuture<Void> storeChunks(Function<Upload, CompletableFuture<Manifest>> chunker) {
         return chunker.apply(upload).thenAccept(stored -> manifest = stored);
     }
 
@@ -110,13 +106,10 @@ final class ChunkedPut {
         }
         // Nobody waits for these hints, but the file needs them if it appears.
         upload.awaitHints(manifest);
-        return failure instanceof IndeterminateException maybe
-                ? maybe
-                : new IndeterminateException(
-                        "the outcome of the commit of version " + version + " is unknown (" + failure
-                                + "). It may still appear. Repeating it is safe",
-                        version,
-                        failure);
+        String unknown = "the outcome of the commit of version " + version + " is unknown (" + failure + ")";
+        return failure instanceof IndeterminateException
+                ? failure
+                : new IndeterminateException(unknown + ". It may still appear. Repeating it is safe", version, failure);
     }
 
     private FileInfo confirm(ChangeResult.Done done) {
@@ -145,7 +138,7 @@ final class ChunkedPut {
     }
 
     private void askRegisterLater() {
-        long now = node.loop().time().millis();
-        node.queue().add(List.of(ReleaseTask.ended(node.queue(), register, version, manifest, now)));
+
+        node.queue().add(List.of(ReleaseTask.ended(node.queue(), register, version, manifest, node.nowMillis())));
     }
 }

@@ -21,9 +21,7 @@ record ChunkedVersion(RegisterKey file, VersionId id, Manifest manifest, boolean
         RegisterValue version =
                 isLoser ? ConflictRecord.fromBytes(value.payload()).loser() : value;
         RegisterKey file = isLoser ? ConflictRecord.fileOf(key.key()) : key;
-        return Optional.of(Manifest.of(version))
-                .filter(Manifest::hasChunks)
-                .map(manifest -> new ChunkedVersion(file, version.id(), manifest, isLoser));
+        return Manifest.ifChunked(version).map(manifest -> new ChunkedVersion(file, version.id(), manifest, isLoser));
     }
 
     Pin pin() {

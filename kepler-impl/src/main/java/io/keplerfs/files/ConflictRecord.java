@@ -69,11 +69,7 @@ record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser
     }
 
     static ConflictRecord fromBytes(byte[] bytes) {
-        WireReader in = new WireReader(bytes);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedMessageException("conflict record format " + format + ", this version reads " + FORMAT);
-        }
+        WireReader in = new WireReader(bytes).format("conflict record", FORMAT);
         return new ConflictRecord(in.version(), in.int64(), RegisterValue.decode(in.raw(in.remaining())));
     }
 
@@ -83,6 +79,6 @@ record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser
 
     Conflict describe(RegisterKey file) {
         Optional<VersionId> won = Optional.of(winner).filter(id -> !id.equals(VersionId.NONE));
-        return new Conflict(manifest().info(file, loser), won, Instant.ofEpochMilli(detectedMillis));
+        return new Conflict(manifest().info(file, loser.id()), won, Instant.ofEpochMilli(detectedMillis));
     }
 }

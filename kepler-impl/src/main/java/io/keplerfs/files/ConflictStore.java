@@ -1,5 +1,8 @@
 package io.keplerfs.files;
 
+import static io.keplerfs.files.ConflictRecord.CONFLICTS;
+
+import com.google.common.collect.Comparators;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.KeplerEvent;
@@ -12,11 +15,13 @@ import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -42,29 +47,27 @@ record ConflictStore(
 
     /** Starts the sweeps. Called once, on the loop. */
     void start() {
-        Duration kept = node.limits().conflictRetention();
-        Duration period = kept.compareTo(LONGEST_SWEEP) < 0 ? kept : LONGEST_SWEEP;
-        node.loop().schedule(period, () -> node.loop().when(sweep(), (swept, failure) -> start()));
-    }
-
-    private CompletableFuture<Void> sweep() {
-        return node.forEachPage(ConflictRecord.CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired));
+        node.loop()
+                .elapsed(Comparators.min(node.limits().conflictRetention(), LONGEST_SWEEP))
+                .thenCompose(due -> node.forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired)))
+                .whenComplete((swept, failure) -> start());
     }
 
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */
     CompletableFuture<Void> keep(RegisterKey file, RegisterValue loser, VersionId winner) {
         ConflictRecord record = new ConflictRecord(winner, node.loop().wallMillis(), loser);
-        Change change = current ->
-                current.isNone() ? new Change.Write(record.toBytes(), false) : (Change.Decision) new Change.Keep();
+        Change change = current -> current.isNone() ? new Change.Write(record.toBytes(), false) : new Change.Keep();
+        RegisterKey register = ConflictRecord.registerOf(file, loser.id());
+        String name = ManifestCommitter.name(file);
         return node.newId()
                 .thenCompose(id -> committer
-                        .commit(ConflictRecord.registerOf(file, loser.id()), id, change, TIMEOUT)
+                        .commit(register, id, change, TIMEOUT)
                         .thenAccept(done -> {
                             if (done.value().id().equals(id)) {
                                 log.info(
                                         "version {} of {} lost against {} and is kept as a conflict",
                                         loser.id(),
-                                        ManifestCommitter.name(file),
+                                        name,
                                         winner);
                                 events.accept(new KeplerEvent.ConflictRecorded(record.describe(file)));
                             }
@@ -88,15 +91,14 @@ record ConflictStore(
     }
 
     private CompletableFuture<Boolean> keepsUpload(String prefix, String after, VersionId upload) {
-        return node.listRecords(ConflictRecord.CONFLICTS, prefix, after, PAGE, TIMEOUT)
-                .thenCompose(page -> {
-                    boolean found = page.entries().stream()
-                            .map(entry -> ConflictRecord.fromBytes(entry.value().payload()))
-                            .anyMatch(conflict -> Manifest.isOf(conflict.loser(), upload));
-                    return found || !page.more()
-                            ? CompletableFuture.completedFuture(found)
-                            : keepsUpload(prefix, page.next().orElseThrow(), upload);
-                });
+        return node.listRecords(CONFLICTS, prefix, after, PAGE, TIMEOUT).thenCompose(page -> {
+            boolean found = page.entries().stream()
+                    .map(entry -> ConflictRecord.fromBytes(entry.value().payload()))
+                    .anyMatch(conflict -> Manifest.isOf(conflict.loser(), upload));
+            return found || !page.more()
+                    ? CompletableFuture.completedFuture(found)
+                    : keepsUpload(prefix, page.next().orElseThrow(), upload);
+        });
     }
 
     CompletableFuture<ConflictRecord> require(String bucket, String key, VersionId loser, Duration timeout) {
@@ -119,7 +121,7 @@ record ConflictStore(
         String after = options.after().map(last -> prefix + last).orElse("");
         String keys = prefix + options.prefix();
         int limit = Math.min(options.pageSize(), Lister.BATCH);
-        return node.listRecords(ConflictRecord.CONFLICTS, keys, after, limit, PutOptions.DEFAULT_TIMEOUT)
+        return node.listRecords(CONFLICTS, keys, after, limit, PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(page -> page(prefix, page));
     }
 
@@ -148,12 +150,9 @@ record ConflictStore(
      */
     CompletableFuture<Boolean> drop(String bucket, String key, VersionId loser, VersionId tombstoneId) {
         AtomicBoolean existed = new AtomicBoolean();
-        Change tombstone = current -> {
-            existed.set(!current.absent());
-            return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
-        };
+        RegisterKey register = ConflictRecord.registerOf(bucket, key, loser);
         return committer
-                .commit(ConflictRecord.registerOf(bucket, key, loser), tombstoneId, tombstone, TIMEOUT)
+                .commit(register, tombstoneId, ManifestCommitter.removal(existed), TIMEOUT)
                 .thenApply(done -> existed.get());
     }
 
@@ -169,25 +168,17 @@ record ConflictStore(
      */
     private CompletableFuture<?> dropIfExpired(RegisterRow row) {
         RegisterValue value = RegisterValue.decode(row.value());
-        long ageMillis = node.loop().time().millis() - value.millis();
+        long ageMillis = node.nowMillis() - value.millis();
+        Set<NodeId> owners = node.views().ownersOf(row.key()).owners();
         if (ageMillis < node.limits().conflictRetention().toMillis()
-                || !node.views()
-                        .ownersOf(row.key())
-                        .owners()
-                        .contains(node.rpc().self())) {
+                || !owners.contains(node.rpc().self())) {
             return CompletableFuture.completedFuture(false);
         }
         RegisterKey file = ConflictRecord.fileOf(row.key().key());
-        return drop(
-                        file.bucket(),
-                        file.key(),
-                        ConflictRecord.fromBytes(value.payload()).loser().id())
-                .exceptionally(failure -> {
-                    log.debug(
-                            "conflict {} is over and cannot be ended yet: {}",
-                            row.key().key(),
-                            failure.toString());
-                    return false;
-                });
+        VersionId loser = ConflictRecord.fromBytes(value.payload()).loser().id();
+        return drop(file.bucket(), file.key(), loser).exceptionally(failure -> {
+            log.debug("conflict {} is over and cannot be ended yet: {}", row.key(), failure.toString());
+            return false;
+        });
     }
 }

@@ -36,8 +36,7 @@ record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, S
      * node that has missed the change may still show it.
      */
     CompletableFuture<?> requireCurrent(RegisterKey key, VersionId version, Duration timeout) {
-        return node.read(tables -> tables.pendingWrites(key).stream()
-                        .anyMatch(pending -> pending.id().equals(version)))
+        return node.read(tables -> FastWrites.find(tables, key, version).isPresent())
                 .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
                 .thenCompose(current -> current.id().equals(version)
                         ? CompletableFuture.completedFuture(current)

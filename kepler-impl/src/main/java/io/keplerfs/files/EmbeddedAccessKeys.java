@@ -13,7 +13,7 @@ import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
@@ -118,7 +118,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     public CompletableFuture<AccessKey> getAsync(String id) {
         return calls.read(() -> {
             StoredKey.checkId(id);
-            return services.versions().newest(registerOf(id), TIMEOUT).thenCompose(value -> keyOf(id, value));
+            return services.versions.newest(registerOf(id), TIMEOUT).thenCompose(value -> keyOf(id, value));
         });
     }
 
@@ -143,8 +143,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     public CompletableFuture<URI> signLinkAsync(
             String bucket, String key, Optional<VersionId> version, Duration lifetime) {
         return calls.read(() -> {
-            NameRules.checkBucket(bucket);
-            NameRules.checkKey(key);
+            NameRules.checkFile(bucket, key);
             return node.ownership(TIMEOUT).thenApply(joined -> {
                 try {
                     return links.sign(bucket, key, version, lifetime);
@@ -159,14 +158,11 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
             throws InvalidRequestException {
         StoredKey.checkId(id);
         return commit(id, version, current -> current.absent() ? new Change.Refuse("absent") : change.apply(current))
-                .exceptionallyCompose(failure -> failedFuture(
-                        CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
-                                ? missing(id)
-                                : failure));
+                .exceptionallyCompose(Futures.translate(PreconditionFailedException.class, absent -> missing(id)));
     }
 
     private CompletableFuture<ChangeResult.Done> commit(String id, VersionId version, Change change) {
-        return services.committer().commit(registerOf(id), version, change, TIMEOUT);
+        return services.committer.commit(registerOf(id), version, change, TIMEOUT);
     }
 
     private Instant now() {

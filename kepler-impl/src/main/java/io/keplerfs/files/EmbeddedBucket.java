@@ -24,20 +24,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves a bucket from this node. Thread-safe. */
-final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
-    private final String name;
-    private final NodeContext node;
-    private final FileServices services;
-    private final StreamCalls streams;
-    private final AsyncCalls async;
-
-    EmbeddedBucket(String name, NodeContext node, FileServices services, AsyncCalls async) {
-        this.name = name;
-        this.node = node;
-        this.services = services;
-        this.streams = new StreamCalls(node, async, services.workerUploadPermits());
-        this.async = async;
-    }
+record EmbeddedBucket(String name, NodeContext node, FileServices services, AsyncCalls async)
+        implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public Bucket direct() {
@@ -45,13 +33,8 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
     }
 
     @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
     public FileInfo put(String key, InputStream content, PutOptions options) throws IOException {
-        return streams.onCaller(name + "/" + key, content, options, putOf(key, options));
+        return streams().onCaller(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -67,7 +50,7 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options) {
-        return streams.onWorker(name + "/" + key, content, options, putOf(key, options));
+        return streams().onWorker(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -78,34 +61,34 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         }
         if (content.length > node.limits().inlineLimitBytes()) {
             // Reading an array never blocks, so any number of these puts can wait for their turn.
-            return streams.on(
-                    node.workers().hashing(),
-                    name + "/" + key,
-                    new ByteArrayInputStream(content),
-                    options,
-                    putOf(key, options));
+            InputStream stream = new ByteArrayInputStream(content);
+            return streams().on(node.workers().hashing(), name + "/" + key, stream, options, putOf(key, options));
         }
-        return async.write(services.writer().version(options.version()), version -> {
+        return async.write(services.writer.version(options.version()), version -> {
             check(key, options);
-            return services.writer().putInline(name, key, content, options, version);
+            return services.writer.putInline(name, key, content, options, version);
         });
+    }
+
+    private StreamCalls streams() {
+        return new StreamCalls(node, async, services.workerUploadPermits);
     }
 
     private StreamCalls.Put<FileInfo> putOf(String key, PutOptions options) {
         return source -> {
             check(key, options);
-            return services.writer().put(name, key, source, options);
+            return services.writer.put(name, key, source, options);
         };
     }
 
     @Override
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         List<Piece> fixed = List.copyOf(pieces);
-        return async.write(services.writer().version(options.version()), version -> {
+        return async.write(services.writer.version(options.version()), version -> {
             FileJoiner.refuseFast(options);
             check(key, options);
             NameRules.checkPieces(fixed);
-            return services.joiner().join(name, key, fixed, options.isRetry() ? options : options.withVersion(version));
+            return services.joiner.join(name, key, fixed, options.isRetry() ? options : options.withVersion(version));
         });
     }
 
@@ -123,8 +106,7 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
     }
 
     private void check(String key, PutOptions options) throws InvalidRequestException {
-        NameRules.checkBucket(name);
-        NameRules.checkKey(key);
+        NameRules.checkFile(name, key);
         NameRules.checkMetadata(options.contentType(), options.metadata());
         refuseFastConditions(options.durability(), WriteCondition.of(options));
     }
@@ -140,19 +122,17 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
         return async.read(() -> {
-            NameRules.checkBucket(name);
-            NameRules.checkKey(key);
+            NameRules.checkFile(name, key);
             return new FileGet(node, services, async, options).run(name, key);
         });
     }
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
-        return async.write(services.writer().version(options.version()), version -> {
-            NameRules.checkBucket(name);
-            NameRules.checkKey(key);
+        return async.write(services.writer.version(options.version()), version -> {
+            NameRules.checkFile(name, key);
             refuseFastConditions(options.durability(), WriteCondition.of(options));
-            return services.writer().delete(name, key, options, version);
+            return services.writer.delete(name, key, options, version);
         });
     }
 
@@ -166,7 +146,7 @@ final class EmbeddedBucket implements Bucket, Waiting.Direct<Bucket> {
         return async.read(() -> {
             NameRules.checkBucket(name);
             NameRules.checkPrefix(options.prefix());
-            return services.lister().list(name, options);
+            return services.lister.list(name, options);
         });
     }
 }

@@ -23,7 +23,7 @@ import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ListResult;
@@ -52,12 +52,16 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     private final NodeContext node;
     private final FileServices services;
-    private final ChunkExplainer explainer;
-    private final ClusterStatusSource statusSource;
-    private final ClusterViews views;
-    private final ClusterRepair repair;
-    private final SignedLink.Signer links;
+    private final Admin admin;
     private final AsyncCalls calls;
+
+    /** The parts of the node that serve the calls that are not about files. */
+    public record Admin(
+            ChunkExplainer explainer,
+            ClusterStatusSource status,
+            ClusterViews views,
+            ClusterRepair repair,
+            SignedLink.Signer links) {}
 
     /**
      * Must be called before any message arrives.
@@ -65,78 +69,49 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
      * @param callbacks completes the futures of the application
      */
     public EmbeddedCluster(
-            NodeContext node,
-            HybridClock clock,
-            ReplacedVersionCleanup replacedVersions,
-            ChunkExplainer explainer,
-            ClusterStatusSource statusSource,
-            ClusterViews views,
-            ClusterRepair repair,
-            SignedLink.Signer links,
-            Executor callbacks) {
-        this(
-                node,
-                FileServices.of(node, clock, statusSource::emit),
-                explainer,
-                statusSource,
-                views,
-                repair,
-                links,
-                new AsyncCalls(node.calls(), callbacks));
-        replacedVersions.start(node, services);
+            NodeContext node, HybridClock clock, ReplacedVersionCleanup cleanup, Admin admin, Executor callbacks) {
+        this(node, new FileServices(node, clock, admin.status::emit), admin, new AsyncCalls(node.calls(), callbacks));
+        cleanup.start(node, services);
     }
 
-    private EmbeddedCluster(
-            NodeContext node,
-            FileServices services,
-            ChunkExplainer explainer,
-            ClusterStatusSource statusSource,
-            ClusterViews views,
-            ClusterRepair repair,
-            SignedLink.Signer links,
-            AsyncCalls calls) {
+    private EmbeddedCluster(NodeContext node, FileServices services, Admin admin, AsyncCalls calls) {
         this.node = node;
         this.services = services;
-        this.explainer = explainer;
-        this.statusSource = statusSource;
-        this.views = views;
-        this.repair = repair;
-        this.links = links;
+        this.admin = admin;
         this.calls = calls;
     }
 
     @Override
     public EmbeddedCluster direct() {
-        return with(calls.direct());
+        return new EmbeddedCluster(node, services, admin, calls.direct());
     }
 
     /** For the gateway. Its callbacks never block, so they run on the thread that ends the call, often the loop. */
     public EmbeddedCluster forGateway() {
-        return with(new AsyncCalls(node.calls(), Runnable::run));
-    }
-
-    private EmbeddedCluster with(AsyncCalls others) {
-        return new EmbeddedCluster(node, services, explainer, statusSource, views, repair, links, others);
+        return new EmbeddedCluster(node, services, admin, new AsyncCalls(node.calls(), Runnable::run));
     }
 
     /** Tells the collector which uploads are still needed. */
     public UploadNeedCheck uploadNeedCheck() {
-        return services.uploadNeedCheck();
+        return new RegisterUploadNeedCheck(node, services.buckets, services.conflicts, services.uploads);
     }
 
     /** Tells which references stay on this node even if other nodes have them released. */
     public UploadRetention uploadRetention() {
-        return services.fastWrites().uploads();
+        return services.fastWrites.uploads();
     }
 
     /** Tells the repair which chunks a version needs. */
     public VersionChunks versionChunks() {
-        return services.versionChunks();
+        return new ManifestVersionChunks(node);
     }
 
     /** Starts the work on what earlier runs left. Called once, on the loop. */
     public void start() {
-        services.start();
+        services.fastWrites.start();
+        services.conflicts.start();
+        new PartSweep(node, services.partUploads, services.parts).start();
+        services.formerClusterFiles.start();
     }
 
     @Override
@@ -148,21 +123,17 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     public CompletableFuture<Bucket> createBucketAsync(String name) {
         return calls.write(node.newId(), version -> {
             NameRules.checkBucket(name);
-            return create(name, version);
+            byte[] record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS).toBytes();
+            Change create = current -> current.absent() ? new Change.Write(record, false) : new Change.Keep();
+            return change(name, version, create).thenApply(done -> bucket(name));
         });
-    }
-
-    private CompletableFuture<Bucket> create(String name, VersionId version) {
-        byte[] record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS).toBytes();
-        Change create = current -> current.absent() ? new Change.Write(record, false) : new Change.Keep();
-        return change(name, version, create).thenApply(done -> bucket(name));
     }
 
     /** Changes the bucket's register, and caches its new value. */
     private CompletableFuture<Void> change(String name, VersionId version, Change change) {
-        return services.committer()
+        return services.committer
                 .commit(BucketRecord.registerOf(name), version, change, PutOptions.DEFAULT_TIMEOUT)
-                .thenAccept(done -> services.buckets().remember(name, done.value()));
+                .thenAccept(done -> services.buckets.remember(name, done.value()));
     }
 
     @Override
@@ -181,17 +152,14 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     public CompletableFuture<Void> deleteBucketAsync(String name) {
         return calls.write(node.newId(), version -> {
             NameRules.checkBucket(name);
+            NotFoundException withoutAdvice = new NotFoundException("there is no bucket '" + name + "'");
             return removeIfEmpty(name, version)
-                    .exceptionallyCompose(failure -> failedFuture(
-                            CompletionFailures.unwrap(failure) instanceof NotFoundException
-                                    ? new NotFoundException(
-                                            "there is no bucket '" + name + "'") // without advice to create it
-                                    : failure));
+                    .exceptionallyCompose(Futures.translate(NotFoundException.class, missing -> withoutAdvice));
         });
     }
 
     private CompletableFuture<Void> removeIfEmpty(String name, VersionId version) {
-        return services.lister()
+        return services.lister
                 .list(name, ListOptions.prefix("").withPageSize(1))
                 .thenCompose(page -> page.files().isEmpty()
                         ? node.read(tables -> undelivered(tables, name))
@@ -213,40 +181,32 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     private CompletableFuture<Void> removeEmpty(String name, VersionId version) {
         // Another node may have deleted it a moment ago, and this one still has the bucket in its cache.
-        AtomicBoolean missing = new AtomicBoolean();
-        Change remove = current -> {
-            missing.set(current.absent());
-            return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
-        };
-        return change(name, version, remove)
-                .thenCompose(done -> missing.get()
+        AtomicBoolean existed = new AtomicBoolean();
+        return change(name, version, ManifestCommitter.removal(existed))
+                .thenCompose(done -> !existed.get()
                         ? failedFuture(BucketCatalog.missing(name))
                         : new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")));
     }
 
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
-        return calls.read(statusSource::status);
+        return calls.read(admin.status::status);
     }
 
     @Override
     public CompletableFuture<List<Member>> manifestOwnersAsync(String bucket, String key) {
-        return calls.read(() -> owners(bucket, key));
-    }
-
-    private CompletableFuture<List<Member>> owners(String bucket, String key) {
-        return registerOf(bucket, key)
-                .thenCompose(register ->
-                        statusSource.members(node.views().ownersOf(register).sets()));
+        return calls.read(() -> registerOf(bucket, key)
+                .thenApply(register -> node.views().ownersOf(register).sets())
+                .thenCompose(admin.status::members));
     }
 
     /** Finds the register that holds the manifest of a file. */
     public CompletableFuture<RegisterKey> registerOf(String bucket, String key) {
-        return services.buckets()
+        return services.buckets
                 .require(bucket, PutOptions.DEFAULT_TIMEOUT)
                 .exceptionallyCompose(failure -> failure.getCause() instanceof NotFoundException missing
                         ? failedFuture(missing)
-                        : services.buckets().requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT))
+                        : services.buckets.requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT))
                 .thenApply(record -> record.registerOf(bucket, key));
     }
 
@@ -266,32 +226,32 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<ChunkReport> chunkAsync(ChunkId id) {
-        return calls.read(() -> explainer.report(id));
+        return calls.read(() -> admin.explainer.report(id));
     }
 
     @Override
     public Subscription onEvent(KeplerListener listener) {
-        return statusSource.onEvent(listener);
+        return admin.status.onEvent(listener);
     }
 
     @Override
     public ClusterViews views() {
-        return new EmbeddedClusterViews(views, node, calls.ordinary());
+        return new EmbeddedClusterViews(admin.views, node, calls.ordinary());
     }
 
     @Override
     public ClusterRepair repair() {
-        return new EmbeddedRepair(repair, calls.ordinary());
+        return new EmbeddedRepair(admin.repair, calls.ordinary());
     }
 
     @Override
     public AccessKeys accessKeys() {
-        return new EmbeddedAccessKeys(node, services, links, calls.ordinary());
+        return new EmbeddedAccessKeys(node, services, admin.links, calls.ordinary());
     }
 
     /** Reads all access keys with their secrets, for the gateway. */
     public CompletableFuture<List<StoredKey>> storedKeys(Duration timeout) {
-        return new EmbeddedAccessKeys(node, services, links, calls).stored(timeout);
+        return new EmbeddedAccessKeys(node, services, admin.links, calls).stored(timeout);
     }
 
     /** Does nothing: the node is closed, not its cluster. */

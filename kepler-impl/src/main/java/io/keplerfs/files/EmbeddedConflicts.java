@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
@@ -14,6 +15,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Serves the conflicts of a bucket from this node. Thread-safe. */
 record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services, AsyncCalls calls)
@@ -31,29 +33,21 @@ record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services,
                         "conflicts are listed one by one and with a quorum. Leave delimiter and consistency out");
             }
             return requireBucket(PutOptions.DEFAULT_TIMEOUT)
-                    .thenCompose(found ->
-                            services.lister().inTurn(() -> services.conflicts().list(bucket.name(), options)));
+                    .thenCompose(
+                            found -> services.lister.inTurn(() -> services.conflicts.list(bucket.name(), options)));
         });
     }
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId loser, GetOptions options) {
+        Supplier<CompletableFuture<ConflictRecord>> find =
+                () -> services.conflicts.require(bucket.name(), key, loser, options.timeout());
         return calls.read(() -> requireBucket(options.timeout())
-                .thenCompose(found -> require(key, loser, options))
+                .thenCompose(found -> find.get())
                 .thenApply(record -> {
-                    RegisterKey file = new RegisterKey(bucket.name(), 0, key);
-                    return new EmbeddedFileSnapshot(
-                            node,
-                            record.describe(file).loser(),
-                            record.manifest(),
-                            options,
-                            calls,
-                            () -> require(key, loser, options));
+                    FileInfo info = record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser);
+                    return new EmbeddedFileSnapshot(node, info, record.manifest(), options, calls, find::get);
                 }));
-    }
-
-    private CompletableFuture<ConflictRecord> require(String key, VersionId loser, GetOptions options) {
-        return services.conflicts().require(bucket.name(), key, loser, options.timeout());
     }
 
     @Override
@@ -61,11 +55,11 @@ record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services,
         return calls.write(
                 node.newId(),
                 version -> requireBucket(PutOptions.DEFAULT_TIMEOUT)
-                        .thenCompose(found -> services.conflicts().drop(bucket.name(), key, loser, version)));
+                        .thenCompose(found -> services.conflicts.drop(bucket.name(), key, loser, version)));
     }
 
     private CompletableFuture<BucketRecord> requireBucket(Duration timeout) throws InvalidRequestException {
         NameRules.checkBucket(bucket.name());
-        return services.buckets().require(bucket.name(), timeout);
+        return services.buckets.require(bucket.name(), timeout);
     }
 }

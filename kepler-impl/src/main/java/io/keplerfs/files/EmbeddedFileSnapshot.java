@@ -12,35 +12,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Serves one version of a file from this node. Thread-safe. */
-public final class EmbeddedFileSnapshot implements FileSnapshot {
-    private final NodeContext node;
-    private final FileInfo info;
-    private final Manifest manifest;
-    private final GetOptions options;
-    private final AsyncCalls calls;
-    private final Supplier<? extends CompletableFuture<?>> recheck;
-
-    /** @param recheck fails if the version is gone, see {@link FileRangeReader} */
-    EmbeddedFileSnapshot(
-            NodeContext node,
-            FileInfo info,
-            Manifest manifest,
-            GetOptions options,
-            AsyncCalls calls,
-            Supplier<? extends CompletableFuture<?>> recheck) {
-        this.node = node;
-        this.info = info;
-        this.manifest = manifest;
-        this.options = options;
-        this.calls = calls.ordinary();
-        this.recheck = recheck;
-    }
-
-    @Override
-    public FileInfo info() {
-        return info;
-    }
+/**
+ * Serves one version of a file from this node. Thread-safe.
+ *
+ * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
+ */
+public record EmbeddedFileSnapshot(
+        NodeContext node,
+        FileInfo info,
+        Manifest manifest,
+        GetOptions options,
+        AsyncCalls calls,
+        Supplier<CompletableFuture<?>> recheck)
+        implements FileSnapshot {
 
     @Override
     public InputStream stream(long offset, long length) {
@@ -48,13 +32,13 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
         if (manifest.content() instanceof Manifest.Inline inline) {
             return inline.stream(info, (int) offset, (int) length);
         }
-        return new ChunkStream(node, reader(offset, length), offset, offset + length);
+        return new ChunkStream(node, new FileRangeReader(this, offset, offset + length), offset, offset + length);
     }
 
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
         check(offset, length);
-        return calls.read(() -> read(offset, length));
+        return calls.ordinary().read(() -> read(offset, length));
     }
 
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
@@ -63,7 +47,7 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
             return inline.read(info, (int) offset, length);
         }
         byte[] target = new byte[length];
-        FileRangeReader reader = reader(offset, length);
+        FileRangeReader reader = new FileRangeReader(this, offset, offset + length);
         return readRest(reader, ByteBuffer.wrap(target))
                 .thenApply(read -> target)
                 .whenComplete((bytes, failure) -> reader.close());
@@ -71,7 +55,7 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */
     public CompletableFuture<List<ChunkId>> chunks(long from, int limit) {
-        return new ChunkOffsets(node, manifest, pin(), options)
+        return offsets()
                 .chunks(from, limit)
                 .thenApply(chunks -> chunks.stream().map(ChunkRef::id).toList());
     }
@@ -89,13 +73,11 @@ public final class EmbeddedFileSnapshot implements FileSnapshot {
         }
     }
 
-    private Pin pin() {
+    Pin pin() {
         return new Pin(manifest.upload(), info.bucket(), info.key());
     }
 
-    private FileRangeReader reader(long offset, long length) {
-        Pin pin = pin();
-        ChunkOffsets offsets = new ChunkOffsets(node, manifest, pin, options);
-        return new FileRangeReader(node, offsets, pin, options, recheck, offset, offset + length);
+    ChunkOffsets offsets() {
+        return new ChunkOffsets(node, manifest, pin(), options);
     }
 }

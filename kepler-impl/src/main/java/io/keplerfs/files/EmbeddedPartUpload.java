@@ -40,20 +40,18 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
 
     @Override
     public CompletableFuture<PartUploadInfo> infoAsync() {
-        return async.read(
-                () -> read().thenApply(record -> services.partUploads().info(name, record)));
+        return async.read(() -> read().thenApply(record -> services.partUploads.info(name, record)));
     }
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return async.read(() -> read().thenCompose(record -> record.state() == State.DONE
-                ? completedFuture(List.of())
-                : services.parts().list(name, TIMEOUT)));
+        return async.read(() -> read().thenCompose(record ->
+                record.state() == State.DONE ? completedFuture(List.of()) : services.parts.list(name, TIMEOUT)));
     }
 
     private CompletableFuture<PartUploadRecord> read() throws InvalidRequestException {
         name.check();
-        return services.partUploads().read(name, TIMEOUT).thenCompose(found -> PartUploadRecords.require(name, found));
+        return services.partUploads.read(name, TIMEOUT).thenCompose(found -> PartUploadRecords.require(name, found));
     }
 
     @Override
@@ -67,13 +65,13 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
     }
 
     private StreamCalls streams() {
-        return new StreamCalls(node, async, services.workerUploadPermits());
+        return new StreamCalls(node, async, services.workerUploadPermits);
     }
 
     private StreamCalls.Put<PartInfo> putOf(int number, PutOptions options) {
         return source -> {
             check(options);
-            return services.parts().put(name, number, source, options);
+            return services.parts.put(name, number, source, options);
         };
     }
 
@@ -82,14 +80,14 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
         return async.write(node.newId(), unused -> {
             check(options);
             NameRules.checkPieces(List.of(piece));
-            return services.parts().join(name, number, piece, options);
+            return services.parts.join(name, number, piece, options);
         });
     }
 
     @Override
     public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
         return async.write(
-                services.writer().version(options.version()),
+                services.writer.version(options.version()),
                 version -> completion(options, version).run(Optional.empty()));
     }
 
@@ -97,7 +95,7 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
     public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
         List<PartChoice> fixed = List.copyOf(parts);
         return async.write(
-                services.writer().version(options.version()),
+                services.writer.version(options.version()),
                 version -> completion(options, version).run(Optional.of(PartCompletion.tagsOf(fixed))));
     }
 
@@ -120,15 +118,15 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
     }
 
     private CompletableFuture<Void> removeIfOpen(Function<Throwable, CompletableFuture<Void>> ifNotRemoved) {
-        return services.partUploads().settled(name, TIMEOUT).thenCompose(found -> {
+        return services.partUploads.settled(name, TIMEOUT).thenCompose(found -> {
             if (found.isEmpty()) {
                 return completedFuture(null);
             } else if (found.get().state() == State.DONE) {
                 return failedFuture(new PreconditionFailedException(name + " is complete. Delete the file instead"));
             }
-            return services.partUploads()
+            return services.partUploads
                     .removeIf(name, current -> current.state() == State.OPEN, TIMEOUT)
-                    .thenRun(() -> services.parts().deleteSoon(name))
+                    .thenRun(() -> services.parts.deleteSoon(name))
                     .exceptionallyCompose(ifNotRemoved);
         });
     }

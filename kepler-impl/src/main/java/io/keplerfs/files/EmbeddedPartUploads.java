@@ -1,7 +1,5 @@
 package io.keplerfs.files;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.keplerfs.ListOptions;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
@@ -9,6 +7,7 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.loop.Futures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,16 +22,14 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
     @Override
     public CompletableFuture<PartUpload> beginAsync(String key, Optional<PartLayout> layout, PutOptions options) {
         return async.read(() -> {
-            NameRules.checkBucket(bucket);
-            NameRules.checkKey(key);
+            NameRules.checkFile(bucket, key);
             NameRules.checkMetadata(options.contentType(), options.metadata());
             FileJoiner.refuseFast(options);
-            return services.buckets()
+            return services.buckets
                     .require(bucket, options.timeout())
-                    .thenCompose(
-                            record -> services.writer().checkConditionEarly(record.registerOf(bucket, key), options))
+                    .thenCompose(record -> services.writer.checkConditionEarly(record.registerOf(bucket, key), options))
                     .thenCompose(holds -> node.newId())
-                    .thenCompose(id -> services.partUploads().create(bucket, key, id, layout, options))
+                    .thenCompose(id -> services.partUploads.create(bucket, key, id, layout, options))
                     .thenApply(name -> get(key, name.id()));
         });
     }
@@ -47,26 +44,22 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
         return async.read(() -> {
             NameRules.checkBucket(bucket);
             NameRules.checkPrefix(options.prefix());
-            return services.buckets()
-                    .require(bucket, PutOptions.DEFAULT_TIMEOUT)
-                    .thenCompose(exists -> page(options));
+            return services.buckets.require(bucket, PutOptions.DEFAULT_TIMEOUT).thenCompose(exists -> page(options));
         });
     }
 
     private CompletableFuture<PartUploadPage> page(ListOptions options) {
-        return services.lister().inTurn(() -> services.partUploads().list(bucket, options));
+        return services.lister.inTurn(() -> services.partUploads.list(bucket, options));
     }
 
     /** Aborts the uploads of a deleted bucket. Never fails: an upload that is left expires. */
     CompletableFuture<Void> abortAll(ListOptions from) {
         return page(from)
-                .thenCompose(page -> node.loop()
-                        .forEach(
+                .thenCompose(page -> node.forEach(
                                 page.uploads(),
                                 upload -> get(upload.key(), upload.id()).remove())
                         .thenApply(aborted -> page.next()))
-                .thenCompose(next ->
-                        next.map(after -> abortAll(from.withAfter(after))).orElseGet(() -> completedFuture(null)))
+                .thenCompose(Futures.ifPresent(after -> abortAll(from.withAfter(after))))
                 .exceptionally(leftToExpiry -> null);
     }
 }

@@ -56,8 +56,7 @@ record FastWriteAgeCheck(NodeContext node) {
 
     /** Whether a tombstone may have been removed that was written after this time. */
     static boolean mayHideDelete(NodeContext node, long millis) {
-        return node.loop().time().millis() - millis
-                > node.limits().tombstoneRetention().toMillis() / 2;
+        return node.nowMillis() - millis > node.limits().tombstoneRetention().toMillis() / 2;
     }
 
     private OptionalLong memberSince() {

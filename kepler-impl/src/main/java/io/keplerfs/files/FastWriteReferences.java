@@ -27,13 +27,8 @@ final class FastWriteReferences implements UploadRetention {
     }
 
     /** Called in the transaction that stores the pending write. */
-    void add(VersionId upload) {
-        candidates.add(upload);
-    }
-
-    /** Called in the transaction that stores the pending write. */
     void add(RegisterValue value) {
-        of(value).ifPresent(this::add);
+        of(value).ifPresent(candidates::add);
     }
 
     /** Called in the transaction that has added the pending writes of earlier runs. */
@@ -62,10 +57,8 @@ final class FastWriteReferences implements UploadRetention {
     }
 
     /** The upload that holds the content of a pending write, if it has chunks. */
-    static Optional<VersionId> of(RegisterValue value) {
-        return value.absent() || !Manifest.of(value).hasChunks()
-                ? Optional.empty()
-                : Optional.of(Manifest.of(value).upload());
+    private static Optional<VersionId> of(RegisterValue value) {
+        return Manifest.ifChunked(value).map(Manifest::upload);
     }
 
     /** The uploads of all pending writes. */

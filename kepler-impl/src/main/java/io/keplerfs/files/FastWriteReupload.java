@@ -25,23 +25,23 @@ import org.slf4j.LoggerFactory;
  * other nodes ({@link FormerClusterFiles#mayNeed}). Thread-safe.
  */
 record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReferences uploads) {
+    private static final String REASON = "fast write that waited too long";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(FastWriteReupload.class);
 
-    boolean isNeeded(Manifest manifest) {
-        return manifest.hasChunks()
-                && UploadIdGenerator.isExpiring(
-                        manifest.upload(),
-                        node.limits().longestUpload(),
-                        node.loop().time().millis());
+    boolean isNeeded(RegisterValue value) {
+        Duration longest = node.limits().longestUpload();
+        return Manifest.ifChunked(value)
+                .filter(manifest -> UploadIdGenerator.isExpiring(manifest.upload(), longest, node.nowMillis()))
+                .isPresent();
     }
 
     /** The ballots under which the value may be delivered. */
     BallotWindow ballots(RegisterValue value) {
-        return value.absent() || !Manifest.of(value).hasChunks()
-                ? BallotWindow.ANY
-                : UploadIdGenerator.commitBallots(
-                        Manifest.of(value).upload(), node.limits().longestUpload());
+        Duration longest = node.limits().longestUpload();
+        return Manifest.ifChunked(value)
+                .map(manifest -> UploadIdGenerator.commitBallots(manifest.upload(), longest))
+                .orElse(BallotWindow.ANY);
     }
 
     /** Stores the write with a new upload, and hints for its chunks. Empty if the write was overwritten meanwhile. */
@@ -50,28 +50,12 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
             Manifest manifest = Manifest.of(value).withUpload(upload);
             byte[] renewed = value.withPayload(manifest.toBytes()).encode();
             PendingWriteRow row = new PendingWriteRow(pending.key(), pending.id(), pending.ballot(), renewed);
-            Pin pin = new Pin(
-                    manifest.upload(), pending.key().bucket(), pending.key().key());
+            Pin pin = new Pin(upload, pending.key().bucket(), pending.key().key());
+            ChunkOffsets chunks = new ChunkOffsets(node, manifest, pin, GetOptions.defaults());
             return node.ownership(TIMEOUT)
-                    .thenCompose(ownership -> new ChunkOffsets(node, manifest, pin, GetOptions.defaults())
-                            .hintAll(
-                                    ownership,
-                                    Priority.UNDER_REPLICATED,
-                                    "fast write that waited too long",
-                                    hints -> pinAll(pin, hints)))
-                    .thenCompose(pinned -> node.store().write(tables -> replace(tables, row, pin)))
-                    .thenApply(replaced -> {
-                        if (!replaced) {
-                            return Optional.empty();
-                        }
-                        log.info(
-                                "fast write {} of {} waited too long for its delivery. Its chunks are sent again as"
-                                        + " upload {}",
-                                pending.id(),
-                                ManifestCommitter.name(pending.key()),
-                                pin.upload());
-                        return Optional.of(row);
-                    });
+                    .thenCompose(
+                            now -> chunks.hintAll(now, Priority.UNDER_REPLICATED, REASON, hints -> pinAll(pin, hints)))
+                    .thenCompose(pinned -> node.store().write(tables -> replace(tables, row)));
         });
     }
 
@@ -80,30 +64,29 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
      * of old references releases them.
      */
     private CompletableFuture<Void> pinAll(Pin pin, List<QueueRow> hints) {
-        return node.loop()
-                .forEach(
-                        Lists.partition(hints, ReplicationQueue.ADDED_TOGETHER),
-                        some -> node.store().write(tables -> pin(tables, pin, some)));
+        return node.forEach(
+                Lists.partition(hints, ReplicationQueue.ADDED_TOGETHER),
+                some -> node.write(tables -> pin(tables, pin, some)));
     }
 
-    private static boolean pin(Store.Transaction tables, Pin pin, List<QueueRow> hints) {
+    private static void pin(Store.Transaction tables, Pin pin, List<QueueRow> hints) {
         hints.stream()
                 .map(ChunkHandoff::chunkOf)
                 .filter(chunk -> tables.chunk(chunk).isPresent())
                 .forEach(chunk -> tables.pin(chunk, pin));
         hints.forEach(tables::enqueue);
-        return true;
     }
 
-    private boolean replace(Store.Transaction tables, PendingWriteRow row, Pin pin) {
-        if (tables.pendingWrites(row.key()).stream()
-                .noneMatch(pending -> pending.id().equals(row.id()))) {
+    private Optional<PendingWriteRow> replace(Store.Transaction tables, PendingWriteRow row) {
+        if (FastWrites.find(tables, row.key(), row.id()).isEmpty()) {
             // A write through this node has overwritten it. It must not come back.
-            return false;
+            return Optional.empty();
         }
-        uploads.add(pin.upload());
+        uploads.add(RegisterValue.decode(row.value()));
         tables.putPendingWrite(row);
-        return true;
+        String name = ManifestCommitter.name(row.key());
+        log.info("fast write {} of {} waited too long for its delivery. Its chunks are sent again", row.id(), name);
+        return Optional.of(row);
     }
 
     /** Tells the owners that the upload of a delivered write is committed, so that they need not ask. */

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.base.Ticker;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Sets;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
@@ -26,7 +27,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -99,12 +99,8 @@ final class FastWrites {
             boolean firstTry) {
         static Attempt of(NodeContext node, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
             RegisterValue value = RegisterValue.decode(pending.value());
-            return new Attempt(
-                    pending,
-                    value,
-                    FastWriteAgeCheck.since(tables, value),
-                    FormerClusterRules.of(node, tables, value),
-                    task.attempts() == 0);
+            OptionalLong since = FastWriteAgeCheck.since(tables, value);
+            return new Attempt(pending, value, since, FormerClusterRules.of(node, tables, value), task.attempts() == 0);
         }
 
         Attempt reuploaded(PendingWriteRow row) {
@@ -140,25 +136,22 @@ final class FastWrites {
 
     /** Queues every pending write of earlier runs, even if its task was lost. Thread-safe. Called once. */
     void start() {
-        node.store()
-                .write(tables -> {
-                    List<PendingWriteRow> allPending = tables.pendingWrites((String) null);
-                    allPending.forEach(pending -> tables.enqueue(task(pending.key(), pending.id())));
-                    allPending.forEach(pending -> keysWithPending.add(pending.key()));
-                    allPending.forEach(pending -> uploads.add(RegisterValue.decode(pending.value())));
-                    uploads.loaded();
-                    return allPending.size();
-                })
-                .whenComplete((found, failure) -> {
-                    if (failure != null) {
-                        log.warn(
-                                "fast writes of earlier runs cannot be read. Check this node's disk and restart it",
-                                failure);
-                    } else if (found > 0) {
-                        log.info("{} fast writes of earlier runs wait for their delivery", found);
-                        node.queue().wakeUp();
-                    }
-                });
+        CompletableFuture<Integer> queued = node.store().write(tables -> {
+            List<PendingWriteRow> allPending = tables.pendingWrites((String) null);
+            allPending.forEach(pending -> tables.enqueue(task(pending.key(), pending.id())));
+            allPending.forEach(pending -> keysWithPending.add(pending.key()));
+            allPending.forEach(pending -> uploads.add(RegisterValue.decode(pending.value())));
+            uploads.loaded();
+            return allPending.size();
+        });
+        queued.whenComplete((found, failure) -> {
+            if (failure != null) {
+                log.warn("fast writes of earlier runs cannot be read. Check this node's disk and restart it", failure);
+            } else if (found > 0) {
+                log.info("{} fast writes of earlier runs wait for their delivery", found);
+                node.queue().wakeUp();
+            }
+        });
     }
 
     /**
@@ -192,6 +185,12 @@ final class FastWrites {
         });
     }
 
+    static Optional<PendingWriteRow> find(Store.Snapshot tables, RegisterKey key, VersionId version) {
+        return tables.pendingWrites(key).stream()
+                .filter(row -> row.id().equals(version))
+                .findFirst();
+    }
+
     /** Makes a value a pending write, and queues its delivery. */
     void add(Store.Transaction tables, PendingWriteRow pending) {
         keysWithPending.add(pending.key());
@@ -205,7 +204,7 @@ final class FastWrites {
      */
     private long latestKnown(RegisterValue written, boolean isRetry) {
         long latest = Manifest.writtenOf(written).clusterMillis() + (isRetry ? 0 : Registers.NEW.toMillis() / 2);
-        return latest >= node.loop().time().millis() ? Long.MAX_VALUE : latest;
+        return latest >= node.nowMillis() ? Long.MAX_VALUE : latest;
     }
 
     /** The versions that the writer has probably seen, latest first: the one that this node shows, and those before it. */
@@ -215,7 +214,7 @@ final class FastWrites {
         if (!shown.isNone()) {
             versions.add(shown.asPastWrite());
         }
-        if (tables.pendingWrites(key).stream().anyMatch(pending -> pending.id().equals(shown.id()))) {
+        if (find(tables, key, shown.id()).isPresent()) {
             versions.addAll(shown.ancestors());
         }
         seen.of(key).ifPresent(versions::add);
@@ -234,13 +233,9 @@ final class FastWrites {
             recentOverwrites.add(pending.id());
             tables.removePendingWrite(key, pending.id());
             // Its delivery may be under way. So the register is asked a little later whether its chunks can go.
-            ChunkedVersion.in(key, RegisterValue.decode(pending.value()))
-                    .ifPresent(old -> tables.enqueue(ReleaseTask.ended(
-                            node.queue(),
-                            key,
-                            old.id(),
-                            old.manifest(),
-                            node.loop().time().millis())));
+            Manifest.ifChunked(RegisterValue.decode(pending.value()))
+                    .map(old -> ReleaseTask.ended(node.queue(), key, pending.id(), old, node.nowMillis()))
+                    .ifPresent(tables::enqueue);
         });
     }
 
@@ -250,23 +245,15 @@ final class FastWrites {
         if (!keysWithPending.contains(key)) {
             return completedFuture(null);
         }
-        return node.store()
-                .<Void>write(tables -> {
-                    // This node made both ballots, so they tell which write came first.
-                    removeOverwritten(
-                            tables,
-                            key,
-                            pending -> newest.time() > pending.ballot().time());
-                    forgetKeyIfIdle(tables, key);
-                    return null;
-                })
-                .exceptionally(failure -> {
-                    log.info(
-                            "overwritten fast writes of {} may become conflicts: {}",
-                            ManifestCommitter.name(key),
-                            failure.toString());
-                    return null;
-                });
+        CompletableFuture<Void> removed = node.write(tables -> {
+            // This node made both ballots, so they tell which write came first.
+            removeOverwritten(tables, key, pending -> pending.ballot().time() < newest.time());
+            forgetKeyIfIdle(tables, key);
+        });
+        return removed.exceptionally(failure -> {
+            log.info("overwritten fast writes of {} may become conflicts: {}", key, failure.toString());
+            return null;
+        });
     }
 
     private void forgetKeyIfIdle(Store.Snapshot tables, RegisterKey key) {
@@ -298,22 +285,17 @@ final class FastWrites {
         RegisterKey key = id.register();
         VersionId version = id.version();
         return node.store()
-                .read(tables -> tables.pendingWrites(key).stream()
-                        .filter(pending -> pending.id().equals(version))
-                        .findFirst()
-                        .map(pending -> Attempt.of(node, tables, pending, task)))
-                .thenCompose(found -> found.map(this::deliver).orElseGet(() -> completedFuture(null)));
+                .read(tables -> find(tables, key, version).map(pending -> Attempt.of(node, tables, pending, task)))
+                .thenCompose(Futures.ifPresent(this::deliver));
     }
 
     private CompletableFuture<Void> deliver(Attempt attempt) {
-        if (!attempt.value().absent() && reupload.isNeeded(Manifest.of(attempt.value()))) {
+        if (reupload.isNeeded(attempt.value())) {
             return isDelivered(attempt.pending())
                     .thenCompose(delivered -> delivered
                             ? remove(attempt.pending())
                             : reupload.reupload(attempt.pending(), attempt.value())
-                                    .thenCompose(reuploaded -> reuploaded
-                                            .map(row -> deliver(attempt.reuploaded(row)))
-                                            .orElseGet(() -> completedFuture(null))));
+                                    .thenCompose(Futures.ifPresent(row -> deliver(attempt.reuploaded(row)))));
         }
         return deliver(attempt, Set.of()).thenCompose(outcome -> finish(attempt, outcome));
     }
@@ -334,25 +316,19 @@ final class FastWrites {
      * @param kept versions that may be replaced now
      */
     private CompletableFuture<ChangeResult> deliver(Attempt attempt, Set<VersionId> kept) {
-        return change(attempt, kept)
-                .thenCompose(outcome -> outcome instanceof ChangeResult.Refused refused
-                        ? dropIfOverwritten(attempt.pending().key(), kept, refused.current())
-                                .thenApply(ended -> outcome)
-                        : completedFuture(outcome))
-                .thenCompose(outcome -> {
-                    if (!(outcome instanceof ChangeResult.Refused refused)
-                            || !refused.reason().equals(mustBeKept(refused.current()))) {
-                        return completedFuture(outcome);
-                    }
-                    Set<VersionId> more = new HashSet<>(kept);
-                    more.add(refused.current().id());
-                    return conflicts
-                            .keep(
-                                    attempt.pending().key(),
-                                    refused.current(),
-                                    attempt.value().id())
-                            .thenCompose(durable -> deliver(attempt, more));
-                });
+        RegisterKey key = attempt.pending().key();
+        return change(attempt, kept).thenCompose(outcome -> {
+            if (!(outcome instanceof ChangeResult.Refused refused)) {
+                return completedFuture(outcome);
+            }
+            RegisterValue current = refused.current();
+            CompletableFuture<Void> dropped = dropIfOverwritten(key, kept, current);
+            if (!refused.reason().equals(mustBeKept(current))) {
+                return dropped.thenApply(ended -> outcome);
+            }
+            return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
+                    .thenCompose(durable -> deliver(attempt, Set.copyOf(Sets.union(kept, Set.of(current.id())))));
+        });
     }
 
     /**
@@ -378,13 +354,8 @@ final class FastWrites {
      */
     private CompletableFuture<ChangeResult> change(Attempt attempt, Set<VersionId> kept) {
         PendingWriteRow pending = attempt.pending();
-        return node.registers()
-                .repeat(
-                        pending.key(),
-                        pending.id(),
-                        current -> decide(attempt, kept, current),
-                        reupload.ballots(attempt.value()),
-                        TIMEOUT);
+        Change change = current -> decide(attempt, kept, current);
+        return node.registers().repeat(pending.key(), pending.id(), change, reupload.ballots(attempt.value()), TIMEOUT);
     }
 
     private Change.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
@@ -451,18 +422,14 @@ final class FastWrites {
             return completedFuture(null);
         }
         return node.store()
-                .read(tables -> tables.pendingWrites(pending.key()).stream()
-                        .anyMatch(stored -> stored.id().equals(pending.id())))
-                .thenCompose(stored ->
-                        stored ? conflicts.keep(pending.key(), attempt.value(), winner.id()) : completedFuture(null));
+                .read(tables -> find(tables, pending.key(), pending.id()))
+                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), attempt.value(), winner.id())));
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {
-        return node.store()
-                .write(tables -> {
+        return node.write(tables -> {
                     tables.removePendingWrite(pending.key(), pending.id());
                     forgetKeyIfIdle(tables, pending.key());
-                    return null;
                 })
                 .thenRun(() -> uploads.remove(pending));
     }

@@ -1,12 +1,14 @@
 package io.keplerfs.files;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** One get of a file, up to the snapshot from which the caller reads. */
 record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOptions options) {
@@ -25,12 +27,12 @@ record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOpt
 
     private CompletableFuture<BucketRecord> findBucket(String bucket) {
         return options.consistency() == Consistency.LOCAL
-                ? services.buckets().requireLocal(bucket, options.timeout())
-                : services.buckets().require(bucket, options.timeout());
+                ? services.buckets.requireLocal(bucket, options.timeout())
+                : services.buckets.require(bucket, options.timeout());
     }
 
     private CompletableFuture<Version> readVersion(RegisterKey register) {
-        return services.versions()
+        return services.versions
                 .read(register, options.consistency(), options.timeout())
                 .thenApply(value -> new Version(register, value));
     }
@@ -46,12 +48,9 @@ record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOpt
 
     private FileSnapshot openSnapshot(Version found) {
         Manifest manifest = Manifest.of(found.value);
-        return new EmbeddedFileSnapshot(
-                node,
-                manifest.info(found.register, found.value),
-                manifest,
-                options,
-                async,
-                () -> services.versions().requireCurrent(found.register, found.value.id(), options.timeout()));
+        Supplier<CompletableFuture<?>> recheck =
+                () -> services.versions.requireCurrent(found.register, found.value.id(), options.timeout());
+        FileInfo info = manifest.info(found.register, found.value.id());
+        return new EmbeddedFileSnapshot(node, info, manifest, options, async, recheck);
     }
 }

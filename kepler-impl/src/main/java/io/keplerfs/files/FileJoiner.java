@@ -11,7 +11,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.files.FileWriter.CommitGate;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.RegisterValue;
@@ -56,34 +56,26 @@ final class FileJoiner {
     CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), options.timeout()).thenCompose(source -> copy(bucket, key, source, options))
-                : write(
-                        bucket,
-                        key,
-                        options,
-                        join -> addAll(join, pieces, options.timeout()),
-                        FileWriter.CommitGate.OPEN);
-        return written.thenCompose(
-                        file -> options.isRetry() ? asStored(file, options.timeout()) : completedFuture(file))
-                .exceptionallyCompose(failure ->
-                        options.isRetry() && CompletionFailures.unwrap(failure) instanceof NotFoundException gone
-                                ? earlierAttempt(bucket, key, options, gone)
-                                : failedFuture(failure));
+                : write(bucket, key, options, join -> addAll(join, pieces, options.timeout()), CommitGate.OPEN);
+        return !options.isRetry()
+                ? written
+                : written.thenCompose(file -> asStored(file, options.timeout()))
+                        .exceptionallyCompose(Futures.recover(
+                                NotFoundException.class, gone -> earlierAttempt(bucket, key, options, gone)));
     }
 
     private CompletableFuture<Manifest> addAll(Join join, List<Piece> pieces, Duration timeout) {
         // All pieces of one file must be of one version.
         Map<RegisterKey, VersionId> seen = new HashMap<>();
-        return node.loop()
-                .forEach(
-                        IntStream.range(0, pieces.size()).boxed().toList(),
-                        at -> find(pieces.get(at), timeout)
-                                .thenCompose(
-                                        source -> seen.computeIfAbsent(source.register(), first -> source.version())
-                                                        .equals(source.version())
-                                                ? join.add(at + 1, "", source)
-                                                : failedFuture(new UnavailableException(
-                                                        ManifestCommitter.name(source.register())
-                                                                + " was replaced during the join. Try again"))))
+        Function<Integer, CompletableFuture<?>> add =
+                at -> find(pieces.get(at), timeout).thenCompose(source -> {
+                    VersionId first = seen.computeIfAbsent(source.register(), unseen -> source.version());
+                    return first.equals(source.version())
+                            ? join.add(at + 1, "", source)
+                            : failedFuture(new UnavailableException(ManifestCommitter.name(source.register())
+                                    + " was replaced during the join. Try again"));
+                });
+        return node.forEach(IntStream.range(0, pieces.size()).boxed().toList(), add)
                 .thenCompose(added -> join.finish());
     }
 
@@ -98,7 +90,7 @@ final class FileJoiner {
                 ? source.bytesOf(inline)
                         .thenCompose(bytes -> writer.putInline(
                                 bucket, key, bytes, options, options.version().orElseThrow()))
-                : write(bucket, key, options, join -> join.copy(source), FileWriter.CommitGate.OPEN);
+                : write(bucket, key, options, join -> join.copy(source), CommitGate.OPEN);
     }
 
     private static PutOptions inherit(Manifest source, PutOptions given) {
@@ -114,12 +106,10 @@ final class FileJoiner {
             String key,
             PutOptions options,
             Function<Join, CompletableFuture<Manifest>> build,
-            FileWriter.CommitGate gate) {
-        return turns.inTurn(
-                node.loop(),
-                options.timeout(),
-                () -> writer.putChunks(
-                        bucket, key, options, upload -> build.apply(new Join(node, versions, upload)), gate));
+            CommitGate gate) {
+        ChunkedPut put = new ChunkedPut(writer, options, gate);
+        Function<Upload, Join> begin = upload -> new Join(node, versions, upload);
+        return turns.inTurn(node.loop(), options.timeout(), () -> put.run(bucket, key, begin.andThen(build)));
     }
 
     /** The first attempt may have found other versions of the sources than this one. */

@@ -2,8 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
-import io.keplerfs.loop.CompletionFailures;
-import io.keplerfs.spi.Pin;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.wire.LentBuffer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -30,9 +29,7 @@ final class FileRangeReader {
 
     private final NodeContext node;
     private final ChunkOffsets offsets;
-    private final Pin pin;
-    private final GetOptions options;
-    private final Supplier<? extends CompletableFuture<?>> recheck;
+    private final EmbeddedFileSnapshot file;
     private final Deque<CompletableFuture<LentBuffer>> inFlight = new ArrayDeque<>();
     private @Nullable CompletableFuture<LentBuffer> held;
     private long fetchOffset;
@@ -42,24 +39,11 @@ final class FileRangeReader {
     /** When a slow caller began with its chunk. */
     private long begunNanos;
 
-    /**
-     * Reads from {@code offset} up to, but not including, {@code end}.
-     *
-     * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
-     */
-    FileRangeReader(
-            NodeContext node,
-            ChunkOffsets offsets,
-            Pin pin,
-            GetOptions options,
-            Supplier<? extends CompletableFuture<?>> recheck,
-            long offset,
-            long end) {
-        this.node = node;
-        this.offsets = offsets;
-        this.pin = pin;
-        this.options = options;
-        this.recheck = recheck;
+    /** Reads from {@code offset} up to, but not including, {@code end}. */
+    FileRangeReader(EmbeddedFileSnapshot file, long offset, long end) {
+        this.file = file;
+        this.node = file.node();
+        this.offsets = file.offsets();
         this.fetchOffset = offset;
         this.end = end;
     }
@@ -84,7 +68,7 @@ final class FileRangeReader {
             } else if (inFlight.isEmpty()) {
                 return known
                         ? fetchSmall(chunk.join())
-                        : unlessGone(chunk.thenApply(found -> ByteBuffer.allocate(0)), recheck);
+                        : unlessGone(chunk.thenApply(found -> ByteBuffer.allocate(0)), file.recheck());
             } else {
                 break;
             }
@@ -145,7 +129,8 @@ final class FileRangeReader {
     /** The permit for a small piece limits the requests to other nodes. It is free again before the caller gets the bytes. */
     private CompletableFuture<ByteBuffer> fetchSmall(ChunkOffsets.Placed chunk) {
         AsyncSemaphore permits = node.limits().smallReads();
-        CompletableFuture<@Nullable Void> permit = permits.acquire(node.loop(), options.timeout());
+        CompletableFuture<@Nullable Void> permit =
+                permits.acquire(node.loop(), file.options().timeout());
         return fetch(chunk, permit, SMALL_BYTES)
                 .thenApply(LentBuffer::bytes)
                 .whenComplete((bytes, failure) -> permit.thenRun(permits::release));
@@ -157,17 +142,16 @@ final class FileRangeReader {
         int from = (int) (fetchOffset - at.offset());
         int length = (int) Math.min(most, Math.min(at.end(), end) - fetchOffset);
         fetchOffset += length;
-        return unlessGone(
-                permit.thenCompose(acquired ->
-                        node.readChunk(at.chunk(), pin, from, length, options.verifySha256(), options.timeout())),
-                recheck);
+        GetOptions options = file.options();
+        CompletableFuture<LentBuffer> read = permit.thenCompose(acquired ->
+                node.readChunk(at.chunk(), file.pin(), from, length, options.verifySha256(), options.timeout()));
+        return unlessGone(read, file.recheck());
     }
 
     /** Reports a missing chunk as damage only if the recheck finds that its version is still there. */
-    static <T> CompletableFuture<T> unlessGone(
-            CompletableFuture<T> read, Supplier<? extends CompletableFuture<?>> recheck) {
-        return read.exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof CorruptFileException
-                ? recheck.get().thenCompose(there -> CompletableFuture.failedFuture(failure))
-                : CompletableFuture.failedFuture(failure));
+    static <T> CompletableFuture<T> unlessGone(CompletableFuture<T> read, Supplier<CompletableFuture<?>> recheck) {
+        return read.exceptionallyCompose(Futures.recover(
+                CorruptFileException.class,
+                missing -> recheck.get().thenCompose(there -> CompletableFuture.failedFuture(missing))));
     }
 }

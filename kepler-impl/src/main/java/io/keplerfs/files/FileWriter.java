@@ -6,10 +6,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.files.ManifestCommitter.Terms;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
@@ -18,7 +18,6 @@ import io.keplerfs.register.RegisterValue;
 import io.keplerfs.replication.DiskUsageRpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
-import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -27,7 +26,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Puts and deletes files. Thread-safe. */
@@ -43,12 +41,8 @@ record FileWriter(
         int inlineLimit = node.limits().inlineLimitBytes();
         return source.first(inlineLimit + 1)
                 .thenCompose(first -> first.length > inlineLimit
-                        ? putChunks(
-                                bucket,
-                                key,
-                                options,
-                                upload -> new StreamChunker(node, upload, ChunkId::of).store(source),
-                                CommitGate.of(source))
+                        ? new ChunkedPut(this, options, CommitGate.of(source))
+                                .run(bucket, key, upload -> upload.store(source))
                         : version(options.version())
                                 .thenCompose(source::beginCommit)
                                 .thenCompose(version -> putInline(bucket, key, first, options, version)));
@@ -67,31 +61,18 @@ record FileWriter(
         }
     }
 
-    /** Puts a file in chunks. {@link ChunkedPut#run} lists the stages. */
-    CompletableFuture<FileInfo> putChunks(
-            String bucket,
-            String key,
-            PutOptions options,
-            Function<Upload, CompletableFuture<Manifest>> storeChunks,
-            CommitGate gate) {
-        return new ChunkedPut(this, options, storeChunks, gate).run(bucket, key);
-    }
-
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
     CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
         WriteCondition condition = WriteCondition.of(options);
         if (condition.isNone() || options.isRetry()) {
             return completedFuture(null);
         }
-        return versions.newest(register, options.timeout())
-                .thenCompose(current -> condition
-                        .violatedBy(current)
-                        .map(violation ->
-                                CompletableFuture.<@Nullable Void>failedFuture(new PreconditionFailedException(
-                                        ManifestCommitter.name(register) + ": " + violation,
-                                        Manifest.tokenOf(current),
-                                        null)))
-                        .orElseGet(() -> completedFuture(null)));
+        return versions.newest(register, options.timeout()).thenCompose(current -> {
+            Optional<String> violation = condition.violatedBy(current);
+            return violation.isEmpty()
+                    ? completedFuture(null)
+                    : failedFuture(ManifestCommitter.refusal(register, violation.get(), current));
+        });
     }
 
     /** Puts a small file, which is stored within its manifest. */
@@ -108,13 +89,9 @@ record FileWriter(
             RegisterKey register, byte[] content, PutOptions options, VersionId version) {
         Manifest manifest = Manifest.of(version, content.length, node.loop(), options, new Manifest.Inline(content));
         if (options.durability() == Durability.FAST) {
+            Change.Write write = new Change.Write(manifest.toBytes(), false);
             return fastWrites
-                    .write(
-                            register,
-                            version,
-                            options.isRetry(),
-                            new Change.Write(manifest.toBytes(), false),
-                            tables -> {})
+                    .write(register, version, options.isRetry(), write, tables -> {})
                     .thenApply(value -> fastInfo(register, manifest, value, Set.of()));
         }
         return commitManifest(register, version, manifest, BallotWindow.ANY, options)
@@ -165,33 +142,24 @@ record FileWriter(
 
     CompletableFuture<ChangeResult.Done> commitManifest(
             RegisterKey register, VersionId version, Manifest manifest, BallotWindow ballots, PutOptions options) {
-        return committer
-                .commit(
-                        register,
-                        version,
-                        options.isRetry(),
-                        WriteCondition.of(options).put(manifest),
-                        options.durability(),
-                        ballots,
-                        options.timeout())
-                .thenCompose(done -> noteOverwritten(register, done));
+        Terms terms = new Terms(options.isRetry(), options.durability(), ballots, options.timeout());
+        return commit(register, version, WriteCondition.of(options).put(manifest), terms);
     }
 
-    /** A pending fast write of this node that was overwritten just now must not become a conflict. */
-    private CompletableFuture<ChangeResult.Done> noteOverwritten(RegisterKey register, ChangeResult.Done done) {
-        return fastWrites.overwritten(register, done.value()).thenApply(noted -> done);
+    /** A pending fast write of this node that the commit overwrites must not become a conflict. */
+    private CompletableFuture<ChangeResult.Done> commit(
+            RegisterKey key, VersionId version, Change change, Terms terms) {
+        return committer
+                .commit(key, version, change, terms)
+                .thenCompose(done -> fastWrites.overwritten(key, done.value()).thenApply(noted -> done));
     }
 
     static Receipt receipt(
-            PutOptions options,
-            ChangeResult.Done done,
-            int copies,
-            Set<NodeId> chunkOwners,
-            Set<NodeId> chunksPending) {
+            PutOptions options, ChangeResult.Done done, int copies, Set<NodeId> chunkOwners, Set<NodeId> lacking) {
         Set<NodeId> owners = new TreeSet<>(chunkOwners);
         owners.addAll(done.acked());
         owners.addAll(done.unacked());
-        Set<NodeId> pending = new TreeSet<>(chunksPending);
+        Set<NodeId> pending = new TreeSet<>(lacking);
         pending.addAll(done.unacked());
         return new Receipt(options.durability(), copies, List.copyOf(owners), List.copyOf(pending));
     }
@@ -201,30 +169,23 @@ record FileWriter(
         node.views().ownersOf(register).sets().forEach(pending::addAll);
         List<NodeId> owners = List.copyOf(pending);
         pending.remove(node.rpc().self());
-        return manifest.info(register, value)
+        return manifest.info(register, value.id())
                 .withReceipt(new Receipt(Durability.FAST, 1, owners, List.copyOf(pending)));
     }
 
     /** Completes with whether there was a file. */
     CompletableFuture<Boolean> delete(String bucket, String key, DeleteOptions options, VersionId version) {
-        WriteCondition condition = WriteCondition.of(options);
         if (options.durability() == Durability.FAST) {
             return deleteFast(bucket, key, options, version);
         }
         // If an earlier attempt has deleted the file, the change is not applied again.
         AtomicBoolean existed = new AtomicBoolean(options.isRetry());
-        return buckets.require(bucket, options.timeout())
-                .thenCompose(record -> committer
-                        .commit(
-                                record.registerOf(bucket, key),
-                                version,
-                                options.isRetry(),
-                                condition.delete(WriteTime.now(node.loop()), existed),
-                                options.durability(),
-                                BallotWindow.ANY,
-                                options.timeout())
-                        .thenCompose(done -> noteOverwritten(record.registerOf(bucket, key), done)))
-                .thenApply(done -> existed.get());
+        Terms terms = new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
+        return buckets.require(bucket, options.timeout()).thenCompose(record -> {
+            Change delete = WriteCondition.of(options).delete(WriteTime.now(node.loop()), existed);
+            return commit(record.registerOf(bucket, key), version, delete, terms)
+                    .thenApply(done -> existed.get());
+        });
     }
 
     private CompletableFuture<Boolean> deleteFast(String bucket, String key, DeleteOptions options, VersionId version) {

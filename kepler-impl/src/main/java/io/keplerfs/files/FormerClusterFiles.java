@@ -69,11 +69,8 @@ final class FormerClusterFiles {
      * file. So it keeps all uploads of that time for as long as conflicts. Thread-safe.
      */
     static boolean mayNeed(NodeContext node, VersionId upload) {
-        return node.views()
-                .former()
-                .mayNeed(
-                        UploadIdGenerator.beganMillis(upload, node.loop().time().millis()),
-                        node.limits().conflictRetention());
+        long began = UploadIdGenerator.beganMillis(upload, node.nowMillis());
+        return node.views().former().mayNeed(began, node.limits().conflictRetention());
     }
 
     /** Hands over one page after another, now and whenever this node has moved to another cluster. Called once, on the loop. */
@@ -129,12 +126,11 @@ final class FormerClusterFiles {
         page.rows().forEach(row -> clock.observe(row.accepted().time()));
         return beganMillis(page.cluster())
                 .thenCompose(began -> copyRecords(page, began)
-                        .thenCompose(copied -> node.store().<Void>write(tables -> {
+                        .thenCompose(copied -> node.write(tables -> {
                             page.rows().stream()
                                     .filter(row -> !isRecord(row.key()))
                                     .forEach(row -> takeOver(tables, row, began));
                             FormerClusterRows.removeFirst(tables);
-                            return null;
                         })))
                 .thenAccept(done -> node.queue().wakeUp());
     }
@@ -157,7 +153,7 @@ final class FormerClusterFiles {
 
     /** When the first node of that cluster began. Files may have been deleted here since then. */
     private CompletableFuture<Long> beganMillis(UUID cluster) {
-        byte[] now = new WireWriter().int64(node.loop().time().millis()).toBytes();
+        byte[] now = new WireWriter().int64(node.nowMillis()).toBytes();
         return writeIfNew(new RegisterKey(CLUSTERS, 0, cluster.toString()), now)
                 .thenApply(value -> new WireReader(value.payload()).int64());
     }
@@ -187,7 +183,7 @@ final class FormerClusterFiles {
     private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
         Change change = current -> (current.isNone() ? !mayHideRemoval : isLater(value, current))
                 ? new Change.Write(value.payload(), value.absent(), 0, value.ancestors())
-                : (Change.Decision) new Change.Keep();
+                : new Change.Keep();
         return committer.repeat(key, value.id(), change, TIMEOUT);
     }
 
@@ -204,9 +200,8 @@ final class FormerClusterFiles {
 
     private CompletableFuture<RegisterValue> writeIfNew(RegisterKey key, byte[] payload) {
         boolean again = key.bucket().equals(BucketRecord.BUCKETS);
-        Change change = current -> current.isNone() || (again && current.absent())
-                ? new Change.Write(payload, false)
-                : (Change.Decision) new Change.Keep();
+        Change change = current ->
+                current.isNone() || (again && current.absent()) ? new Change.Write(payload, false) : new Change.Keep();
         return node.newId()
                 .thenCompose(id -> committer.commit(key, id, change, TIMEOUT))
                 .thenApply(done -> done.value());

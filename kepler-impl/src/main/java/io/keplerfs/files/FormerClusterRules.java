@@ -29,12 +29,8 @@ record FormerClusterRules(long beganMillis, boolean mayHideDelete) {
         long latest = tables.setting(TAKEN_OVER)
                 .map(bytes -> new WireReader(bytes).int64())
                 .orElse(0L);
-        tables.putSetting(
-                TAKEN_OVER,
-                new WireWriter()
-                        .int64(Math.max(time, latest))
-                        .int64(beganMillis)
-                        .toBytes());
+        WireWriter setting = new WireWriter().int64(Math.max(time, latest)).int64(beganMillis);
+        tables.putSetting(TAKEN_OVER, setting.toBytes());
     }
 
     /** The rules for a pending write. Empty if it was written in the present cluster. */

@@ -94,12 +94,11 @@ final class Join {
         List<ChunkPage> pages = offsets.pages().stream()
                 .filter(page -> page.end() > source.offset() && page.offset() < source.end())
                 .toList();
-        return node.loop()
-                .forEach(
-                        pages,
-                        page -> unlessGone(new Origin(source), offsets.chunksOf(page))
-                                .thenCompose(chunks -> take(source, page.offset(), chunks))
-                                .thenCompose(taken -> append(part, tag, taken)));
+        return node.forEach(
+                pages,
+                page -> unlessGone(new Origin(source), offsets.chunksOf(page))
+                        .thenCompose(chunks -> take(source, page.offset(), chunks))
+                        .thenCompose(taken -> append(part, tag, taken)));
     }
 
     /** Shares the chunks that lie within the range, and stores anew what it needs of the two at its edges. */
@@ -130,18 +129,16 @@ final class Join {
     }
 
     private CompletableFuture<Void> pinWaiting() {
-        return node.loop()
-                .forEach(
+        return node.forEach(
                         Lists.partition(List.copyOf(unpinned.keySet()), StoredChunkPins.MOST_CHUNKS),
                         some -> upload.pinStored(some).thenCompose(this::sendAgain))
                 .thenRun(unpinned::clear);
     }
 
     private CompletableFuture<Void> sendAgain(List<ChunkRef> tooFewCopies) {
-        return node.loop()
-                .forEach(
-                        tooFewCopies,
-                        chunk -> storeAnew(chunk, Objects.requireNonNull(unpinned.get(chunk)), 0, chunk.sizeBytes()));
+        return node.forEach(
+                tooFewCopies,
+                chunk -> storeAnew(chunk, Objects.requireNonNull(unpinned.get(chunk)), 0, chunk.sizeBytes()));
     }
 
     /**

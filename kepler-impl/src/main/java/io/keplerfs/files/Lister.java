@@ -23,17 +23,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
-final class Lister {
+record Lister(NodeContext node, BucketCatalog buckets) {
     /** Entries fetched at a time if they come with their inline bytes. A thousand of them could be 16 MB. */
     static final int BATCH = 250;
-
-    private final NodeContext node;
-    private final BucketCatalog buckets;
-
-    Lister(NodeContext node, BucketCatalog buckets) {
-        this.node = node;
-        this.buckets = buckets;
-    }
 
     /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
     <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {

@@ -173,21 +173,21 @@ record Manifest(
 
     /** The manifest of a put. */
     static Manifest of(VersionId upload, long sizeBytes, Loop loop, PutOptions options, Content content) {
+        WriteTime written = options.durability() == Durability.FAST
+                ? WriteTime.fast(loop, options.version(), options.isRetry())
+                : WriteTime.now(loop);
         return new Manifest(
-                upload,
-                sizeBytes,
-                options.fencingToken(),
-                options.durability() == Durability.FAST
-                        ? WriteTime.fast(loop, options.version(), options.isRetry())
-                        : WriteTime.now(loop),
-                options.contentType(),
-                options.metadata(),
-                content);
+                upload, sizeBytes, options.fencingToken(), written, options.contentType(), options.metadata(), content);
     }
 
     /** Whether the content is in chunks, which references keep alive. */
     boolean hasChunks() {
         return !(content instanceof Inline);
+    }
+
+    /** The manifest of a value that is a file in chunks. */
+    static Optional<Manifest> ifChunked(RegisterValue value) {
+        return value.absent() ? Optional.empty() : Optional.of(of(value)).filter(Manifest::hasChunks);
     }
 
     /** Whether the value is a file, and this upload stored its chunks. */
@@ -216,7 +216,7 @@ record Manifest(
 
     /** Describes a file from its entry in a listing, which has no content. */
     static FileInfo listed(RegisterKey key, RegisterValue value) {
-        return summaryOf(value).info(key, value);
+        return summaryOf(value).info(key, value.id());
     }
 
     private static Manifest summaryOf(RegisterValue value) {
@@ -337,19 +337,8 @@ record Manifest(
         return in.bool() ? OptionalLong.of(in.int64()) : OptionalLong.empty();
     }
 
-    FileInfo info(RegisterKey key, RegisterValue value) {
-        return info(key, value.id());
-    }
-
     FileInfo info(RegisterKey key, VersionId version) {
-        return new FileInfo(
-                key.bucket(),
-                key.key(),
-                sizeBytes,
-                version,
-                contentType,
-                metadata,
-                Instant.ofEpochMilli(written.dateMillis()),
-                Optional.empty());
+        Instant date = Instant.ofEpochMilli(written.dateMillis());
+        return new FileInfo(key.bucket(), key.key(), sizeBytes, version, contentType, metadata, date, Optional.empty());
     }
 }

@@ -19,33 +19,38 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Makes a value the newest of its register, and turns the result into the outcome that callers are promised. Thread-safe. */
 record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
 
+    /**
+     * What the caller asks of a commit.
+     *
+     * @param isRetry whether this or another node may have tried the same write before
+     */
+    record Terms(boolean isRetry, Durability durability, BallotWindow ballots, Duration timeout) {}
+
     /** Commits the first attempt to change a record of a reserved bucket, on a majority. */
     CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId version, Change change, Duration timeout) {
-        return commit(key, version, false, change, Durability.QUORUM, BallotWindow.ANY, timeout);
+        return commit(key, version, change, new Terms(false, Durability.QUORUM, BallotWindow.ANY, timeout));
     }
 
-    /**
-     * Commits a change under these ballots.
-     *
-     * @param mayHaveBeenSent whether this or another node has tried the same write before
-     * @return fails with the public exception type of the outcome
-     */
-    CompletableFuture<ChangeResult.Done> commit(
-            RegisterKey key,
-            VersionId version,
-            boolean mayHaveBeenSent,
-            Change change,
-            Durability durability,
-            BallotWindow window,
-            Duration timeout) {
-        return node.ownership(timeout)
-                .thenCompose(ready -> node.registers()
-                        .change(key, version, mayHaveBeenSent, change, durability == Durability.ALL, window, timeout))
+    /** Commits a change. Fails with the public exception type of the outcome. */
+    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId version, Change change, Terms terms) {
+        boolean all = terms.durability == Durability.ALL;
+        return node.ownership(terms.timeout)
+                .thenCompose(ready ->
+                        node.registers().change(key, version, terms.isRetry, change, all, terms.ballots, terms.timeout))
                 .thenCompose(outcome -> finish(key, version, outcome));
+    }
+
+    /** The change that removes a record if there is one, and tells whether there was. */
+    static Change removal(AtomicBoolean existed) {
+        return current -> {
+            existed.set(!current.absent());
+            return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
+        };
     }
 
     /** Commits a write that any number of nodes may have committed before, however long ago. The change must recognise that. */
@@ -61,13 +66,12 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
                     .exceptionallyCompose(failure -> failedFuture(notRecorded(version, failure)))
                     .thenApply(hinted -> done);
         } else if (outcome instanceof ChangeResult.Refused refused) {
-            return failedFuture(new PreconditionFailedException(
-                    name(key) + ": " + refused.reason(), storedToken(key, refused.current()), null));
+            return failedFuture(refusal(key, refused.reason(), refused.current()));
         } else if (outcome instanceof ChangeResult.Unavailable unavailable) {
             return failedFuture(new UnavailableException(unavailable.reason()));
         }
-        ChangeResult.Indeterminate maybe = (ChangeResult.Indeterminate) outcome;
-        return failedFuture(new IndeterminateException(maybe.reason(), version));
+
+        return failedFuture(new IndeterminateException(outcome.reason(), version));
     }
 
     /** Owners that are down get a hint before the caller is told, slow ones only if they never answer. */
@@ -86,17 +90,15 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
     /** The write is committed, but on fewer owners than promised. The caller must take it neither for done nor for undone. */
     static IndeterminateException notRecorded(VersionId version, Throwable thrown) {
         Throwable failure = Objects.requireNonNullElse(CompletionFailures.unwrap(thrown), thrown);
-        return new IndeterminateException(
-                "version " + version
-                        + " is stored on a majority, but this node could not record which owners still lack it: "
-                        + failure.getMessage() + ". Repeating it is safe",
-                version,
-                failure);
+        String problem = "version " + version + " is stored on a majority, but this node could not record which owners"
+                + " still lack it: " + failure.getMessage();
+        return new IndeterminateException(problem + ". Repeating it is safe", version, failure);
     }
 
-    /** Registers of reserved buckets hold no files. */
-    private static OptionalLong storedToken(RegisterKey key, RegisterValue current) {
-        return key.bucket().startsWith("$") ? OptionalLong.empty() : Manifest.tokenOf(current);
+    /** Tells the stored fencing token too. Registers of reserved buckets have none. */
+    static PreconditionFailedException refusal(RegisterKey key, String reason, RegisterValue current) {
+        OptionalLong token = key.bucket().startsWith("$") ? OptionalLong.empty() : Manifest.tokenOf(current);
+        return new PreconditionFailedException(name(key) + ": " + reason, token, null);
     }
 
     static String name(RegisterKey key) {

@@ -31,7 +31,8 @@ final class NameRules {
         }
     }
 
-    static void checkKey(String key) throws InvalidRequestException {
+    static void checkFile(String bucket, String key) throws InvalidRequestException {
+        checkBucket(bucket);
         Objects.requireNonNull(key, "key");
         int bytes = utf8Length("key", key);
         if (bytes < 1 || bytes > MOST_KEY_BYTES) {
@@ -46,8 +47,7 @@ final class NameRules {
                     "a join takes 1 to " + Bucket.MAX_PIECES + " pieces, not " + pieces.size());
         }
         for (Piece piece : pieces) {
-            checkBucket(piece.bucket());
-            checkKey(piece.key());
+            checkFile(piece.bucket(), piece.key());
         }
     }
 

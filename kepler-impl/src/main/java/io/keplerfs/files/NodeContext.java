@@ -1,10 +1,11 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ListResult;
@@ -34,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -102,6 +104,24 @@ public record NodeContext(
             Duration conflictRetention,
             Duration tombstoneRetention) {}
 
+    /** The time of the cluster. */
+    long nowMillis() {
+        return loop.time().millis();
+    }
+
+    /** See {@link Loop#forEach}. */
+    <T> CompletableFuture<Void> forEach(List<T> items, Function<T, CompletableFuture<?>> step) {
+        return loop.forEach(items, step);
+    }
+
+    /** Runs a transaction without a result. */
+    CompletableFuture<Void> write(Consumer<Store.Transaction> change) {
+        return store.write(tables -> {
+            change.accept(tables);
+            return null;
+        });
+    }
+
     /** A new version id. Thread-safe. */
     CompletableFuture<VersionId> newId() {
         return registers.newVersion();
@@ -136,16 +156,14 @@ public record NodeContext(
 
     /** Reads the tables of this node. Fails with {@link UnavailableException}. Thread-safe. */
     <T> CompletableFuture<T> read(Function<Store.Snapshot, T> query) {
+        String problem = "this node cannot read its disk";
         CompletableFuture<T> found = store.read(query)
-                .exceptionallyCompose(failure -> failedFuture(
-                        CompletionFailures.unwrap(failure) instanceof IOException broken
-                                ? new UnavailableException(
-                                        "this node cannot read its disk: " + broken.getMessage(), broken)
-                                : failure));
+                .exceptionallyCompose(Futures.translate(
+                        IOException.class,
+                        broken -> new UnavailableException(problem + ": " + broken.getMessage(), broken)));
         ifDiskHangs(
                 found,
-                () -> found.completeExceptionally(
-                        new UnavailableException("this node cannot read its disk, which does not answer")));
+                () -> found.completeExceptionally(new UnavailableException(problem + ", which does not answer")));
         return found;
     }
 
@@ -208,7 +226,7 @@ public record NodeContext(
                     found.addAll(page.entries());
                     return page.more()
                             ? listRest(bucket, page.next().orElseThrow(), found, timeout)
-                            : CompletableFuture.completedFuture(found);
+                            : completedFuture(found);
                 });
     }
 
@@ -225,13 +243,11 @@ public record NodeContext(
     CompletableFuture<Ownership> ownership(Duration timeout) {
         Optional<Ownership> now = views.ownership();
         if (now.isPresent()) {
-            return CompletableFuture.completedFuture(now.get());
+            return completedFuture(now.get());
         }
         CompletableFuture<Ownership> known = views.whenKnown().thenApply(ownership -> ownership);
-        loop.schedule(
-                timeout,
-                () -> known.completeExceptionally(
-                        new UnavailableException("this node has not joined a cluster yet. Its health tells why")));
+        String problem = "this node has not joined a cluster yet. Its health tells why";
+        loop.schedule(timeout, () -> known.completeExceptionally(new UnavailableException(problem)));
         return known;
     }
 }

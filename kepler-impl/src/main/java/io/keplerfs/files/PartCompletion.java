@@ -61,7 +61,7 @@ final class PartCompletion {
     PartCompletion(NodeContext node, FileServices services, PartUploadName name, PutOptions given) {
         this.node = node;
         this.services = services;
-        this.records = services.partUploads();
+        this.records = services.partUploads;
         this.name = name;
         this.given = given;
         this.timeout = given.timeout();
@@ -81,7 +81,7 @@ final class PartCompletion {
     CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
         return unlessDone(
                 choice,
-                open -> services.parts()
+                open -> services.parts
                         .list(name, timeout)
                         .thenCompose(stored -> check(open, choice, stored))
                         .thenCompose(tags -> write(open, tags))
@@ -101,11 +101,8 @@ final class PartCompletion {
                     if (record.state() == State.OPEN) {
                         return ifOpen.apply(record);
                     }
-                    return choice.isEmpty()
-                                    || hashOf(choice.get())
-                                            .equals(record.attempt()
-                                                    .orElseThrow()
-                                                    .choice())
+                    String completed = record.attempt().orElseThrow().choice();
+                    return choice.isEmpty() || hashOf(choice.get()).equals(completed)
                             ? completedFuture(record.file(name))
                             : failedFuture(new PreconditionFailedException(name + " was completed with other parts"));
                 });
@@ -134,13 +131,9 @@ final class PartCompletion {
 
     private CompletableFuture<FileInfo> write(PartUploadRecord open, SortedMap<Integer, String> tags) {
         String choice = hashOf(tags);
-        return services.joiner()
-                .write(
-                        name.bucket(),
-                        name.key(),
-                        options(open, choice),
-                        join -> addParts(join, tags),
-                        (version, manifest) -> claim(open, version, choice, manifest))
+        FileWriter.CommitGate gate = (version, manifest) -> claim(open, version, choice, manifest);
+        return services.joiner
+                .write(name.bucket(), name.key(), options(open, choice), join -> addParts(join, tags), gate)
                 .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
                 .thenCompose(this::finish);
     }
@@ -162,7 +155,7 @@ final class PartCompletion {
     /** Compares the tags again, because a part may have been replaced or deleted since the check. */
     private CompletableFuture<Manifest> addParts(Join join, SortedMap<Integer, String> tags) {
         Map<Integer, String> left = new TreeMap<>(tags);
-        return services.parts()
+        return services.parts
                 .forEach(name, timeout, stored -> {
                     PartInfo part = Parts.info(stored);
                     return left.remove(part.number(), part.tag())
@@ -174,20 +167,12 @@ final class PartCompletion {
 
     private CompletableFuture<BallotWindow> claim(
             PartUploadRecord open, VersionId version, String choice, Manifest manifest) {
-        return services.uploads().nextId().thenCompose(fence -> {
-            Attempt attempt = new Attempt(
-                    version,
-                    fence,
-                    choice,
-                    manifest.sizeBytes(),
-                    manifest.written().dateMillis(),
-                    Optional.empty());
+        return services.uploads.nextId().thenCompose(fence -> {
+            long date = manifest.written().dateMillis();
+            Attempt attempt = new Attempt(version, fence, choice, manifest.sizeBytes(), date, Optional.empty());
             return records.become(name, open, State.COMPLETING, Optional.of(attempt), timeout)
                     .thenApply(mine -> {
-                        claimed = open.become(
-                                State.COMPLETING,
-                                Optional.of(attempt),
-                                node.loop().time().millis());
+                        claimed = open.become(State.COMPLETING, Optional.of(attempt), node.nowMillis());
                         return PartUploadRecords.ballotsOf(attempt);
                     });
         });
@@ -205,13 +190,9 @@ final class PartCompletion {
     /** The file is written, so the caller gets it even if the record cannot be changed now. */
     private CompletableFuture<FileInfo> finish(FileInfo file) {
         PartUploadRecord completing = Objects.requireNonNull(claimed);
-        return records.become(
-                        name,
-                        completing,
-                        State.DONE,
-                        completing.attempt().map(attempt -> attempt.answered(file)),
-                        timeout)
-                .thenRun(() -> services.parts().deleteSoon(name))
+        Optional<Attempt> answered = completing.attempt().map(attempt -> attempt.answered(file));
+        return records.become(name, completing, State.DONE, answered, timeout)
+                .thenRun(() -> services.parts.deleteSoon(name))
                 .handle((done, settledLater) -> file);
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +41,7 @@ record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
                 .map(RegisterRow::key)
                 .filter(this::isOwnTurn)
                 .collect(Collectors.groupingBy(PartUploadName::of, LinkedHashMap::new, Collectors.toList()));
-        return node.loop()
-                .forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
+        return node.forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
     }
 
     private boolean isOwnTurn(RegisterKey key) {
@@ -59,12 +59,8 @@ record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
                         return expire(name, found.get());
                     }
                     boolean ended = found.isEmpty() || found.get().state() == State.DONE;
-                    return node.loop()
-                            .forEach(
-                                    registers.stream()
-                                            .filter(key -> ended && PartUploadName.isPart(key))
-                                            .toList(),
-                                    parts::delete);
+                    Predicate<RegisterKey> leftOver = key -> ended && PartUploadName.isPart(key);
+                    return node.forEach(registers.stream().filter(leftOver).toList(), parts::delete);
                 })
                 .exceptionally(failure -> {
                     log.debug("{} is swept next time: {}", name, failure.toString());

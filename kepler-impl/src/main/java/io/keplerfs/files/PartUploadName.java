@@ -44,8 +44,7 @@ record PartUploadName(String bucket, String key, String id) {
     }
 
     void check() throws InvalidRequestException {
-        NameRules.checkBucket(bucket);
-        NameRules.checkKey(key);
+        NameRules.checkFile(bucket, key);
         if (!id.matches("[0-9a-f]{32}")) {
             throw new InvalidRequestException("the id of an upload has 32 hexadecimal digits in lower case");
         }

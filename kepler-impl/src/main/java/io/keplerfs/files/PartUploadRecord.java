@@ -7,7 +7,6 @@ import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.Receipt;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Instant;
@@ -60,12 +59,8 @@ record PartUploadRecord(
         }
 
         private void writeTo(WireWriter out) {
-            out.version(version)
-                    .version(fence)
-                    .text(choice)
-                    .int64(sizeBytes)
-                    .int64(dateMillis)
-                    .bool(receipt.isPresent());
+            out.version(version).version(fence).text(choice).int64(sizeBytes).int64(dateMillis);
+            out.bool(receipt.isPresent());
             receipt.ifPresent(known -> out.text(known.durability().word())
                     .uint(known.fsyncedCopies())
                     .list(known.owners(), WireWriter::node)
@@ -74,12 +69,7 @@ record PartUploadRecord(
 
         private static Attempt read(WireReader in) {
             return new Attempt(
-                    in.version(),
-                    in.version(),
-                    in.text(),
-                    in.int64(),
-                    in.int64(),
-                    in.bool() ? Optional.of(readReceipt(in)) : Optional.empty());
+                    in.version(), in.version(), in.text(), in.int64(), in.int64(), in.optional(Attempt::readReceipt));
         }
 
         private static Receipt readReceipt(WireReader in) {
@@ -95,15 +85,9 @@ record PartUploadRecord(
     /** The file of an upload that is done. */
     FileInfo file(PartUploadName name) {
         Attempt done = attempt.orElseThrow();
+        Instant date = Instant.ofEpochMilli(done.dateMillis);
         return new FileInfo(
-                name.bucket(),
-                name.key(),
-                done.sizeBytes(),
-                done.version(),
-                contentType,
-                metadata,
-                Instant.ofEpochMilli(done.dateMillis()),
-                done.receipt());
+                name.bucket(), name.key(), done.sizeBytes, done.version, contentType, metadata, date, done.receipt);
     }
 
     byte[] toBytes() {
@@ -111,12 +95,9 @@ record PartUploadRecord(
         out.int64(layout.map(PartLayout::sizeBytes).orElse(-1L))
                 .text(contentType)
                 .pairs(metadata);
-        out.bool(condition.ifMatch().isPresent());
-        condition.ifMatch().ifPresent(out::text);
+        out.optional(condition.ifMatch(), WireWriter::text);
         Manifest.writeToken(out.bool(condition.onlyIfAbsent()), condition.token());
-        out.bool(attempt.isPresent());
-        attempt.ifPresent(last -> last.writeTo(out));
-        return out.toBytes();
+        return out.optional(attempt, (to, last) -> last.writeTo(to)).toBytes();
     }
 
     /** Empty if the register holds no upload. */
@@ -124,19 +105,14 @@ record PartUploadRecord(
         if (value.absent()) {
             return Optional.empty();
         }
-        WireReader in = new WireReader(value.payload());
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedMessageException("upload record format " + format + ", this version reads " + FORMAT);
-        }
+        WireReader in = new WireReader(value.payload()).format("upload record", FORMAT);
         return Optional.of(new PartUploadRecord(
                 STATES.get(in.u8()),
                 in.int64(),
                 Optional.of(in.int64()).filter(size -> size >= 0).map(PartLayout::new),
                 in.text(),
                 in.pairs(),
-                new WriteCondition(
-                        in.bool() ? Optional.of(in.text()) : Optional.empty(), in.bool(), Manifest.readToken(in)),
-                in.bool() ? Optional.of(Attempt.read(in)) : Optional.empty()));
+                new WriteCondition(in.optional(WireReader::text), in.bool(), Manifest.readToken(in)),
+                in.optional(Attempt::read)));
     }
 }

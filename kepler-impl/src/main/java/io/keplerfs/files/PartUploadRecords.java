@@ -20,6 +20,7 @@ import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -51,7 +52,7 @@ record PartUploadRecords(
         PartUploadName name = new PartUploadName(bucket, key, Parts.shortHash(unique.toString()));
         PartUploadRecord record = new PartUploadRecord(
                 State.OPEN,
-                nowMillis(),
+                node.nowMillis(),
                 layout,
                 options.contentType(),
                 options.metadata(),
@@ -116,17 +117,14 @@ record PartUploadRecords(
     CompletableFuture<Void> become(
             PartUploadName name, PartUploadRecord from, State next, Optional<Attempt> attempt, Duration timeout) {
         Change.Write write =
-                new Change.Write(from.become(next, attempt, nowMillis()).toBytes(), false);
+                new Change.Write(from.become(next, attempt, node.nowMillis()).toBytes(), false);
         return writeIf(
-                name,
-                current -> current.state() == from.state() && current.attempt().equals(from.attempt()),
-                write,
-                timeout);
+                name, now -> now.state() == from.state() && now.attempt().equals(from.attempt()), write, timeout);
     }
 
     /** Puts off the expiry, once in an hour. */
     CompletableFuture<Void> touch(PartUploadName name, PartUploadRecord open, Duration timeout) {
-        return nowMillis() - open.activeMillis() < hour().toMillis()
+        return node.nowMillis() - open.activeMillis() < hour().toMillis()
                 ? completedFuture(null)
                 : become(name, open, State.OPEN, open.attempt(), timeout);
     }
@@ -138,12 +136,9 @@ record PartUploadRecords(
 
     private CompletableFuture<Void> writeIf(
             PartUploadName name, Predicate<PartUploadRecord> condition, Change.Write write, Duration timeout) {
-        return write(
-                name,
-                current -> PartUploadRecord.of(current).filter(condition).isPresent()
-                        ? write
-                        : new Change.Refuse("changed"),
-                timeout);
+        Change change = current ->
+                PartUploadRecord.of(current).filter(condition).isPresent() ? write : new Change.Refuse("changed");
+        return write(name, change, timeout);
     }
 
     /** Every failure counts as unavailable, because the other outcomes would seem to be about the file. */
@@ -174,18 +169,13 @@ record PartUploadRecords(
     }
 
     PartUploadInfo info(PartUploadName name, PartUploadRecord record) {
+        Instant end = node.loop().dateOf(expiryMillis(record));
         return new PartUploadInfo(
-                name.key(),
-                name.id(),
-                record.state(),
-                record.layout(),
-                record.contentType(),
-                record.metadata(),
-                node.loop().dateOf(expiryMillis(record)));
+                name.key(), name.id(), record.state(), record.layout(), record.contentType(), record.metadata(), end);
     }
 
     boolean isExpired(PartUploadRecord record) {
-        return record.state() != State.COMPLETING && expiryMillis(record) <= nowMillis();
+        return record.state() != State.COMPLETING && expiryMillis(record) <= node.nowMillis();
     }
 
     /** One hour more, because a part may have come that long after the time in the record. */
@@ -197,9 +187,5 @@ record PartUploadRecords(
     /** The longest upload is a day. Simulations have shorter days. */
     Duration hour() {
         return node.limits().longestUpload().dividedBy(24);
-    }
-
-    private long nowMillis() {
-        return node.loop().time().millis();
     }
 }

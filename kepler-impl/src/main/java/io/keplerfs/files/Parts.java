@@ -15,8 +15,10 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.files.FileWriter.CommitGate;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.ListResult;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.values.ChunkId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,35 +38,25 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
         RegisterKey part = name.part(number);
         Supplier<String> sha256 = source.startSha256();
-        return whileOpen(
-                name,
-                number,
-                given.timeout(),
-                record -> writer.putChunks(
-                        part.bucket(),
-                        part.key(),
-                        plain(given),
-                        upload -> new StreamChunker(node, upload, ChunkId::of)
-                                .store(source)
-                                .thenCompose(manifest -> tagged(record, number, manifest, sha256.get())),
-                        FileWriter.CommitGate.of(source)));
+        ChunkedPut put = new ChunkedPut(writer, plain(given), CommitGate.of(source));
+        return whileOpen(name, number, given.timeout(), record -> {
+            Function<Upload, CompletableFuture<Manifest>> store = upload ->
+                    upload.store(source).thenCompose(manifest -> tagged(record, number, manifest, sha256.get()));
+            return put.run(part.bucket(), part.key(), store);
+        });
     }
 
     CompletableFuture<PartInfo> join(PartUploadName name, int number, Piece piece, PutOptions given) {
-        RegisterKey part = name.part(number);
-        return whileOpen(
-                name,
-                number,
-                given.timeout(),
-                record -> joiner.find(piece, given.timeout()).thenCompose(source -> {
-                    String tag = shortHash(source.version() + " " + source.offset() + " " + source.end());
-                    return joiner.write(
-                            part.bucket(),
-                            part.key(),
-                            plain(given),
-                            join -> join.copy(source).thenCompose(manifest -> tagged(record, number, manifest, tag)),
-                            FileWriter.CommitGate.OPEN);
-                }));
+        return whileOpen(name, number, given.timeout(), record -> join(name.part(number), record, piece, given));
+    }
+
+    private CompletableFuture<FileInfo> join(RegisterKey part, PartUploadRecord record, Piece piece, PutOptions given) {
+        return joiner.find(piece, given.timeout()).thenCompose(source -> {
+            String tag = shortHash(source.version() + " " + source.offset() + " " + source.end());
+            Function<Join, CompletableFuture<Manifest>> copy = join -> join.copy(source)
+                    .thenCompose(manifest -> tagged(record, PartUploadName.numberOf(part), manifest, tag));
+            return joiner.write(part.bucket(), part.key(), plain(given), copy, CommitGate.OPEN);
+        });
     }
 
     /** The options without anything that describes a file. */
@@ -119,11 +111,8 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     }
 
     static PartInfo info(StoredRange part) {
-        return new PartInfo(
-                PartUploadName.numberOf(part.register()),
-                part.end(),
-                part.manifest().metadata().getOrDefault(TAG, ""),
-                Optional.empty());
+        String tag = part.manifest().metadata().getOrDefault(TAG, "");
+        return new PartInfo(PartUploadName.numberOf(part.register()), part.end(), tag, Optional.empty());
     }
 
     /** Passes on one part after the other, by number. Only one page of their manifests is in memory. */
@@ -135,15 +124,12 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     private CompletableFuture<Void> forEachAfter(
             String after, PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
         String bucket = PartUploadName.PARTS + name.bucket();
+        Function<ListResult.Entry, StoredRange> part =
+                entry -> StoredRange.whole(BucketRecord.UNRECORDED.registerOf(bucket, entry.key()), entry.value());
         return lister.inTurn(() -> node.listRecords(bucket, name.id(), after, Lister.BATCH, timeout))
-                .thenCompose(page -> node.loop()
-                        .forEach(
-                                page.entries(),
-                                entry -> step.apply(StoredRange.whole(
-                                        BucketRecord.UNRECORDED.registerOf(bucket, entry.key()), entry.value())))
-                        .thenApply(done -> page.next()))
-                .thenCompose(next ->
-                        next.map(key -> forEachAfter(key, name, timeout, step)).orElseGet(() -> completedFuture(null)));
+                .thenCompose(
+                        page -> node.forEach(page.entries(), part.andThen(step)).thenApply(done -> page.next()))
+                .thenCompose(Futures.ifPresent(last -> forEachAfter(last, name, timeout, step)));
     }
 
     /** Deletes the parts of an upload that has ended, in the background. {@link PartSweep} deletes what this leaves. */

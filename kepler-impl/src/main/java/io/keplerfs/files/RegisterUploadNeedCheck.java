@@ -39,8 +39,7 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
-        var window = UploadIdGenerator.sealBallots(
-                upload, node.limits().longestUpload(), node.loop().time().millis());
+        var window = UploadIdGenerator.sealBallots(upload, node.limits().longestUpload(), node.nowMillis());
         return node.resolve(key, upload, window)
                 .thenCompose(resolved -> Manifest.isOf(resolved.current(), upload)
                         ? completedFuture(true)

@@ -8,6 +8,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.ReplacedValueListener;
+import io.keplerfs.replication.ReferenceClient;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.replication.UploadState;
 import io.keplerfs.rpc.Rpc;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * reads the register. If it was committed, and the register now holds another version, it can never come back, and all its references
  * are released. The same is true if the current version was built on it. In any other case {@code OldReferenceCheck} decides.
  */
-public final class ReplacedVersionCleanup implements ReplacedValueListener {
+public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queue) implements ReplacedValueListener {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** Time for the confirmation of a version that was replaced at once. */
@@ -43,16 +44,6 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
     private static final Duration RANK_DELAY = Duration.ofSeconds(5);
 
     private static final Logger log = LoggerFactory.getLogger(ReplacedVersionCleanup.class);
-
-    private final Rpc rpc;
-    private final Views views;
-    private final ReplicationQueue queue;
-
-    public ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queue) {
-        this.rpc = rpc;
-        this.views = views;
-        this.queue = queue;
-    }
 
     /** Starts to run the tasks. */
     void start(NodeContext node, FileServices services) {
@@ -94,7 +85,7 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
     private record Cleanup(NodeContext node, FileServices services, ReleaseTask task, Set<NodeId> owners) {
         static CompletableFuture<Cleanup> of(NodeContext node, FileServices services, QueueRow row) {
             ReleaseTask task = ReleaseTask.of(row);
-            return node.loop().time().millis() < task.notBeforeMillis()
+            return node.nowMillis() < task.notBeforeMillis()
                     ? failedFuture(new UnavailableException("upload " + task.upload() + " may still be delivered"))
                     : node.ownership(TIMEOUT)
                             .thenApply(
@@ -103,19 +94,17 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
 
         CompletableFuture<Void> afterReplacement() {
             // In this order: an upload that is committed after the register was read is its current version.
-            return node.chunkHandoff()
-                    .references()
-                    .states(task.upload(), owners)
-                    .thenCompose(states -> {
-                        if (states.values().stream().allMatch(UploadState.RELEASED::equals)) {
-                            return completedFuture(null);
-                        }
-                        boolean decided = !states.values().stream().allMatch(UploadState.UNKNOWN::equals);
-                        return node.readRegister(task.file())
-                                .thenCompose(found -> decided || found.value().descendsFrom(task.version())
-                                        ? conclude(found.value(), owners)
-                                        : completedFuture(null));
-                    });
+            ReferenceClient references = node.chunkHandoff().references();
+            return references.states(task.upload(), owners).thenCompose(states -> {
+                if (states.values().stream().allMatch(UploadState.RELEASED::equals)) {
+                    return completedFuture(null);
+                }
+                boolean decided = !states.values().stream().allMatch(UploadState.UNKNOWN::equals);
+                return node.readRegister(task.file())
+                        .thenCompose(found -> decided || found.value().descendsFrom(task.version())
+                                ? conclude(found.value(), owners)
+                                : completedFuture(null));
+            });
         }
 
         /** Asks the register with a full round, after which no old message can commit the upload any more. */
@@ -123,7 +112,7 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
             RegisterKey file = task.file();
             // The node that took a fast write has its references, whether it owns the chunks or not.
             Set<NodeId> holders = Sets.union(owners, Set.of(node.rpc().self()));
-            return services.buckets()
+            return services.buckets
                     .requireEvenDeleted(file.bucket(), TIMEOUT)
                     .thenCompose(bucket ->
                             node.resolve(bucket.registerOf(file.bucket(), file.key()), task.upload(), BallotWindow.ANY))
@@ -136,7 +125,7 @@ public final class ReplacedVersionCleanup implements ReplacedValueListener {
             }
             // This must be asked last. A version is kept as a conflict before it is replaced. So a version that is not
             // kept now was not kept when the register was read.
-            return services.conflicts()
+            return services.conflicts
                     .keepsUpload(task.file(), task.version(), task.upload())
                     .thenCompose(kept ->
                             kept ? completedFuture(null) : node.chunkHandoff().release(task.upload(), holders));

@@ -19,16 +19,7 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /** Reads one version from the data of a stopped node: its description, and its content as far as its chunks are found. */
-public final class SalvagedVersionReader {
-    private final RegisterKey key;
-    private final RegisterValue value;
-    private final Optional<Manifest> manifest;
-
-    private SalvagedVersionReader(RegisterKey key, RegisterValue value, Optional<Manifest> manifest) {
-        this.key = key;
-        this.value = value;
-        this.manifest = manifest;
-    }
+public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Optional<Manifest> manifest) {
 
     /** Throws {@link MalformedMessageException} if this release cannot read the value. */
     public static SalvagedVersionReader of(RegisterKey key, byte[] encoded) {
@@ -77,7 +68,7 @@ public final class SalvagedVersionReader {
     }
 
     public FileInfo info() {
-        return live().info(key, value);
+        return live().info(key, value.id());
     }
 
     /** Options to write the file again with its type, metadata, version and fencing token. */

@@ -5,6 +5,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.ChunkWrite;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -37,7 +38,10 @@ final class StreamChunker {
     private final Upload upload;
     private final PutOptions options;
     private final Function<ByteBuffer, ChunkId> hash;
-    private final ChunkIdList dataIds = new ChunkIdList();
+
+    /** The ids of the chunks in their order: 32 bytes each, 8 MB for a terabyte. */
+    private final WireWriter dataIds = new WireWriter();
+
     private final Deque<SentChunk> window = new ArrayDeque<>();
 
     private final CompletableFuture<Manifest> stored = new CompletableFuture<>();
@@ -68,9 +72,19 @@ final class StreamChunker {
     }
 
     /** Stops reading and sending. Requests that are under way end by themselves. Thread-safe. */
-    private void fail(@Nullable Throwable why) {
-        stored.completeExceptionally(
-                why == null ? new IllegalStateException("the upload failed for an unknown reason") : why);
+    private void fail(Throwable why) {
+        stored.completeExceptionally(why);
+    }
+
+    /** Goes on with the result of the step on the loop, or fails the upload. */
+    private <T> void after(CompletableFuture<T> step, Consumer<T> next) {
+        node.loop().when(step, (result, failure) -> {
+            if (result != null) {
+                next.accept(result);
+            } else {
+                stored.completeExceptionally(failure);
+            }
+        });
     }
 
     private void readNext(UploadSource source) {
@@ -92,10 +106,8 @@ final class StreamChunker {
     }
 
     private void withBuffer(Consumer<ByteBuffer> use) {
-        node.loop().when(buffers.acquire(node.loop(), options.timeout()), (buffer, failure) -> {
-            if (buffer == null) {
-                fail(failure);
-            } else if (stored.isDone()) {
+        after(buffers.acquire(node.loop(), options.timeout()), buffer -> {
+            if (stored.isDone()) {
                 buffers.release(buffer);
             } else {
                 use.accept(buffer);
@@ -152,13 +164,7 @@ final class StreamChunker {
                 .thenApplyAsync(chunk::load, node.workers().spooling());
         loaded.whenCompleteAsync(
                 (buffer, failure) -> chunk.close(), node.workers().spooling());
-        node.loop().when(loaded, (buffer, failure) -> {
-            if (buffer == null) {
-                fail(failure);
-            } else {
-                filled(buffer, source);
-            }
-        });
+        after(loaded, buffer -> filled(buffer, source));
     }
 
     private void filled(ByteBuffer buffer, UploadSource source) {
@@ -188,23 +194,19 @@ final class StreamChunker {
     }
 
     /** Waits until the oldest chunk in the window is durable, and records which owners have it. */
-    private void awaitFirst(ChunkIdList list, Runnable then) {
+    private void awaitFirst(WireWriter list, Runnable then) {
         SentChunk chunk = window.remove();
-        CompletableFuture<ChunkWrite> durable =
-                chunk.write().thenCompose(write -> write.durable().thenApply(enough -> write));
-        node.loop().when(durable, (write, failure) -> {
-            if (write == null) {
-                fail(failure);
-            } else if (!stored.isDone()) {
+        after(chunk.write().thenCompose(write -> write.durable().thenApply(enough -> write)), write -> {
+            if (!stored.isDone()) {
                 ChunkId id = chunk.id().join();
                 upload.note(new ChunkRef(id, chunk.bytes()), write);
-                list.add(id);
+                list.chunk(id);
                 then.run();
             }
         });
     }
 
-    private void awaitAll(ChunkIdList list, Runnable then) {
+    private void awaitAll(WireWriter list, Runnable then) {
         if (window.isEmpty()) {
             then.run();
         } else {
@@ -215,10 +217,10 @@ final class StreamChunker {
     /** Completes with the manifest. Stores index chunks first if the list of chunk ids is too long for it. */
     private void describe() {
         int chunkSize = node.limits().chunkSizeBytes();
-        if (dataIds.count() <= MOST_DIRECT_IDS) {
-            complete(new Manifest.Chunks(chunkSize, dataIds.ids(0, dataIds.count())));
+        if (dataIds.size() <= MOST_DIRECT_IDS * ChunkId.BYTES) {
+            complete(new Manifest.Chunks(chunkSize, dataIds.toBytes()));
         } else {
-            describe(0, Math.min(IDS_PER_INDEX, chunkSize / ChunkId.BYTES), new ChunkIdList());
+            describe(0, Math.min(IDS_PER_INDEX, chunkSize / ChunkId.BYTES), new WireWriter());
         }
     }
 
@@ -226,15 +228,15 @@ final class StreamChunker {
         stored.complete(Manifest.of(upload.pin().upload(), sizeBytes, node.loop(), options, content));
     }
 
-    private void describe(int from, int idsPerIndex, ChunkIdList indexIds) {
-        if (from >= dataIds.count()) {
-            complete(new Manifest.Tree(node.limits().chunkSizeBytes(), idsPerIndex, indexIds.ids(0, indexIds.count())));
+    private void describe(int from, int idsPerIndex, WireWriter indexIds) {
+        if (from == dataIds.size()) {
+            complete(new Manifest.Tree(node.limits().chunkSizeBytes(), idsPerIndex, indexIds.toBytes()));
             return;
         }
+        int length = Math.min(idsPerIndex * ChunkId.BYTES, dataIds.size() - from);
         withBuffer(buffer -> {
-            send(buffer.put(dataIds.ids(from, Math.min(from + idsPerIndex, dataIds.count())))
-                    .flip());
-            awaitAll(indexIds, () -> describe(from + idsPerIndex, idsPerIndex, indexIds));
+            send(buffer.put(dataIds.toBuffer().slice(from, length)).flip());
+            awaitAll(indexIds, () -> describe(from + length, idsPerIndex, indexIds));
         });
     }
 }

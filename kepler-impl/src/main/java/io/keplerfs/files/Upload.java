@@ -57,6 +57,11 @@ final class Upload {
         this.options = options;
     }
 
+    /** Stores a stream to its end. Thread-safe. */
+    CompletableFuture<Manifest> store(UploadSource source) {
+        return new StreamChunker(node, this, ChunkId::of).store(source);
+    }
+
     /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
     CompletableFuture<ChunkWrite> send(CompletableFuture<ChunkId> id, ByteBuffer bytes) {
         CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> withOwnership(

@@ -5,7 +5,6 @@ import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,15 +29,9 @@ final class UploadIdGenerator {
 
     /** An id for an upload that begins now. Fails as unavailable. Thread-safe. */
     static CompletableFuture<VersionId> next(Loop loop, HybridClock clock) {
-        CompletableFuture<VersionId> id = new CompletableFuture<>();
-        loop.when(clock.nextReserved(), (begun, failure) -> {
-            if (begun == null) {
-                id.completeExceptionally(Objects.requireNonNull(failure));
-            } else {
-                id.complete(new VersionId(new UUID(begun.time(), loop.random().nextLong())));
-            }
-        });
-        return id;
+        return clock.nextReserved()
+                .thenApplyAsync(begun -> new UUID(begun.time(), loop.random().nextLong()), loop::execute)
+                .thenApply(VersionId::new);
     }
 
     /** The ballots that may commit the upload. */

@@ -11,10 +11,10 @@
  *   commit     → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
  *
- * copy     EmbeddedBucket → FileJoiner → FileWriter.putChunks → Join → Upload → StoredChunkPins (package replication)
+ * copy     EmbeddedBucket → FileJoiner → ChunkedPut → Join → Upload → StoredChunkPins (package replication)
  *
  * parts    EmbeddedPartUploads, EmbeddedPartUpload → PartUploadRecords (the state of an upload)
- *   put        → Parts → FileWriter.putChunks
+ *   put        → Parts → ChunkedPut
  *   complete   → PartCompletion (the steps in order) → Join
  *   expiry     PartSweep
  *

@@ -200,14 +200,15 @@ public final class NodeParts {
                 node,
                 environment.clock(),
                 replacedVersions,
-                new ChunkExplainer(repair, antiEntropy, retention),
-                status,
-                new NodeViews(rpc, views, viewAdmin, redundancy),
-                new RepairControlClient(
-                        rpc,
-                        views,
-                        id -> members.find(id).map(MemberInfo::label).orElse("")),
-                environment.links(),
+                new EmbeddedCluster.Admin(
+                        new ChunkExplainer(repair, antiEntropy, retention),
+                        status,
+                        new NodeViews(rpc, views, viewAdmin, redundancy),
+                        new RepairControlClient(
+                                rpc,
+                                views,
+                                id -> members.find(id).map(MemberInfo::label).orElse("")),
+                        environment.links()),
                 environment.callbacks());
         new ChunkServer(rpc, store, cluster.uploadRetention());
         GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover, retention);

@@ -30,7 +30,7 @@ class BucketCatalogTest {
     }
 
     private BucketCatalog restarted() {
-        return LoneNode.services(new SimLoop(1), store).buckets();
+        return LoneNode.services(new SimLoop(1), store).buckets;
     }
 
     @Test

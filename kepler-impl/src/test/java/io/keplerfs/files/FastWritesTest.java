@@ -29,7 +29,7 @@ class FastWritesTest {
     private final SimLoop world = new SimLoop(1);
     private final Store store = new MemoryStore(SELF, Runnable::run);
     private final FileServices services = LoneNode.services(world, store);
-    private final FastWrites fast = services.fastWrites();
+    private final FastWrites fast = services.fastWrites;
 
     private List<QueueRow> tasks() {
         return store.read(tables -> tables.due(SELF, Long.MAX_VALUE, 10)).join();
@@ -101,7 +101,7 @@ class FastWritesTest {
     void aDiskThatCannotBeReadMakesALocalReadUnavailable() {
         store.close();
 
-        assertThat(services.versions().local(KEY))
+        assertThat(services.versions.local(KEY))
                 .failsWithin(Duration.ZERO)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(UnavailableException.class);

@@ -50,6 +50,6 @@ final class LoneNode {
                         VirtualCluster.DAY,
                         VirtualCluster.DAY),
                 new ApplicationCalls("lone"));
-        return FileServices.of(node, clock.join(), event -> {});
+        return new FileServices(node, clock.join(), event -> {});
     }
 }

@@ -113,7 +113,7 @@ class PlantedJoinBugsTest {
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         NOTHING_EXPIRES(
                 "files/PartUploadRecords",
-                "expiryMillis(record) <= nowMillis()",
+                "expiryMillis(record) <= node.nowMillis()",
                 "false",
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart");
 

@@ -174,11 +174,12 @@ final class VirtualNode {
                     parts,
                     clock,
                     replaced,
-                    new ChunkExplainer(repair, antiEntropy, world.ages()),
-                    noStatus(),
-                    mock(ClusterViews.class),
-                    mock(ClusterRepair.class),
-                    SignedLink.Signer.NONE,
+                    new EmbeddedCluster.Admin(
+                            new ChunkExplainer(repair, antiEntropy, world.ages()),
+                            noStatus(),
+                            mock(ClusterViews.class),
+                            mock(ClusterRepair.class),
+                            SignedLink.Signer.NONE),
                     Runnable::run);
             new ChunkServer(rpc, store, cluster.uploadRetention());
             audit = new ManifestAudit(
