@@ -3,7 +3,6 @@ package io.keplerfs.disk;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
-import io.keplerfs.cli.console.Output;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;

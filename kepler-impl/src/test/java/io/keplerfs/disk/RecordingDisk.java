@@ -1,6 +1,5 @@
 package io.keplerfs.disk;
 
-import io.keplerfs.cli.console.Output;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
