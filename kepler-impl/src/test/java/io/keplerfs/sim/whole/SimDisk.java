@@ -340,6 +340,8 @@ final class SimDisk implements Store {
         boolean misdirected = random.nextDouble() < diskFaults.misdirected && faults.mayDamage(node, id);
         if (misdirected) {
             faults.count("misdirected reads");
+            // The quarantine comes a moment later. Until then, no other disk may count on this copy.
+            diskContent.files.put(id, new byte[0]);
         }
         return misdirected || !ChunkId.of(ByteBuffer.wrap(bytes)).equals(id);
     }
