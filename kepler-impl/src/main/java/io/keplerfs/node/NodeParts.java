@@ -30,7 +30,6 @@ import io.keplerfs.repair.ReplicationQueueControl;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.Scrub;
 import io.keplerfs.repair.TombstoneSweep;
-import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkServer;
@@ -55,7 +54,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 
 /**
  * Builds all parts of a node and connects them, except threads, sockets, disk and clocks.
@@ -163,14 +161,23 @@ public final class NodeParts {
         merge.set(new ClusterMerge(loop, views, proposer));
         Bandwidth bandwidth = new Bandwidth(loop, policy.rebalanceBytesPerSecond());
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
-        RepairContext repair = new RepairContext(loop, rpc, store, views, handoff);
-        Supplier<UploadNeedCheck> needCheck = () -> cluster().uploadNeedCheck();
-        AntiEntropy antiEntropy = new AntiEntropy(repair, registers, needCheck, retention);
-        Handover handover = new Handover(repair, antiEntropy, needCheck, retention, bandwidth::bytesPerSecond);
-        RedundancyCheck redundancy = new RedundancyCheck(repair, queue, antiEntropy);
-        copyReporter = new CopyReporter(repair, queue, bandwidth, antiEntropy);
+        RepairContext repair = new RepairContext(
+                loop,
+                rpc,
+                store,
+                views,
+                handoff,
+                queue,
+                bandwidth,
+                retention,
+                () -> cluster().uploadNeedCheck());
+
+        AntiEntropy antiEntropy = new AntiEntropy(repair, registers);
+        Handover handover = new Handover(repair, antiEntropy);
+        RedundancyCheck redundancy = new RedundancyCheck(repair, antiEntropy);
+        copyReporter = new CopyReporter(repair, antiEntropy);
         ViewAdmin viewAdmin = new ViewAdmin(loop, rpc, views, proposer, membership::members, policy.views());
-        Drain drain = new Drain(repair, antiEntropy, handover, queue, viewAdmin);
+        Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
         status = new StatusService(
                 rpc,
                 store,
@@ -201,23 +208,19 @@ public final class NodeParts {
                 environment.clock(),
                 replacedVersions,
                 new EmbeddedCluster.Admin(
-                        new ChunkExplainer(repair, antiEntropy, retention),
+                        new ChunkExplainer(repair, antiEntropy),
                         status,
                         new NodeViews(rpc, views, viewAdmin, redundancy),
-                        new RepairControlClient(
-                                rpc,
-                                views,
+                        new RepairControlClient(repair,
                                 id -> members.find(id).map(MemberInfo::label).orElse("")),
                         environment.links()),
                 environment.callbacks());
         new ChunkServer(rpc, store, cluster.uploadRetention());
-        GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover, retention);
+        GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
-        ManifestAudit audit = new ManifestAudit(
-                repair, cluster.versionChunks(), cluster.uploadNeedCheck(), retention, queue::waiting);
-        Scrub scrub = new Scrub(repair, retention, bandwidth::bytesPerSecond);
-        repairServer = new RepairControlServer(
-                repair, queue, bandwidth, List.of(queueJob, audit, scrub, antiEntropy), listeners::tell);
+        ManifestAudit audit = new ManifestAudit(repair, cluster.versionChunks());
+        Scrub scrub = new Scrub(repair);
+        repairServer = new RepairControlServer(repair, List.of(queueJob, audit, scrub, antiEntropy), listeners::tell);
         AtomicReference<KeplerEvent> told = new AtomicReference<>();
         views.onChange(ownership -> {
             KeplerEvent event = new KeplerEvent.ViewChanged(

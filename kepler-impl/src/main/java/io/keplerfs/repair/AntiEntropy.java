@@ -1,5 +1,6 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Table;
 import com.google.common.collect.TreeBasedTable;
@@ -7,6 +8,7 @@ import io.keplerfs.loop.Loop;
 import io.keplerfs.register.Registers;
 import io.keplerfs.repair.DigestComparison.Topic;
 import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
@@ -15,8 +17,6 @@ import io.keplerfs.values.Priority;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.BitSet;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +59,7 @@ public final class AntiEntropy implements PausableJob {
     private final RepairContext node;
     private final Loop loop;
     private final RegisterRepair registers;
-    private final long searchEveryNanos;
+
     private final Table<Topic, NodeId, Pairing> pairings = TreeBasedTable.create();
 
     /** Nodes whose references this node has taken in this view. */
@@ -86,37 +85,26 @@ public final class AntiEntropy implements PausableJob {
     private long roundMissing;
     private Optional<Instant> lastFinished = Optional.empty();
 
-    /** @param needCheck exists before any message arrives */
-    public AntiEntropy(
-            RepairContext node, Registers registers, Supplier<UploadNeedCheck> needCheck, RetentionTimes retention) {
-        this(node, registers, needCheck, retention, ReplicationQueue.LONG_QUEUE, PlantedRepairBug.NONE);
+    public AntiEntropy(RepairContext node, Registers registers) {
+        this(node, registers, ReplicationQueue.LONG_QUEUE, PlantedRepairBug.NONE);
     }
 
-    AntiEntropy(
-            RepairContext node,
-            Registers registers,
-            Supplier<UploadNeedCheck> needCheck,
-            RetentionTimes retention,
-            long maxQueued,
-            PlantedRepairBug bug) {
+    AntiEntropy(RepairContext node, Registers registers, long maxQueued, PlantedRepairBug bug) {
         this.node = node;
         this.loop = node.loop();
         this.bug = bug;
-        this.searchEveryNanos =
-                Math.min(PERIOD.toNanos(), retention.surplusCopy().toNanos());
         this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
-        this.references = new ReferenceRepair(node, needCheck, retention.droppedUpload(), this::priorityOf, maxQueued);
-        new DigestServer(node.rpc(), node.store(), node.views(), references, this::informedEpoch);
+        this.references = new ReferenceRepair(node, this::priorityOf, maxQueued);
+        node.rpc()
+                .answer(
+                        MessageKind.COMPARE,
+                        new DigestServer(node.store(), node.views(), references, this::informedEpoch));
     }
 
     /** Starts the comparisons. Call once, on the loop. */
     public void start() {
         loop.when(
-                node.store()
-                        .read(tables -> tables.setting(INFORMED_VIEW)
-                                .map(WireReader::new)
-                                .map(View::read)),
-                (stored, failure) -> {
+                node.store().read(tables -> tables.setting(INFORMED_VIEW).map(View::fromBytes)), (stored, failure) -> {
                     // A node that cannot read the view asks every member.
                     informedView = stored == null ? null : stored.orElse(null);
                     started = true;
@@ -261,11 +249,9 @@ public final class AntiEntropy implements PausableJob {
         informedView = mine.view();
         informedEpoch = mine.view().epoch();
         pair(Topic.TAKE_REFERENCES, mine.shared(), peer -> false);
-        WireWriter out = new WireWriter();
-        mine.view().write(out);
         // If this write fails, the node only asks again after its next start.
         node.store().write(tables -> {
-            tables.putSetting(INFORMED_VIEW, out.toBytes());
+            tables.putSetting(INFORMED_VIEW, mine.view().toBytes());
             return true;
         });
     }
@@ -276,7 +262,8 @@ public final class AntiEntropy implements PausableJob {
 
     /** Finds the partitions of others on this disk by their roots: lost ones, and those that fast writes have left here. */
     private void searchForeign(OwnedPartitions mine) {
-        searchDueNanos = loop.nanoTime() + Math.max(searchEveryNanos, CHECK_EVERY.toNanos());
+        Duration pause = Comparators.min(PERIOD, node.retention().surplusCopy());
+        searchDueNanos = loop.nanoTime() + Math.max(pause.toNanos(), CHECK_EVERY.toNanos());
         List<Topic> topics = node.isDraining(mine.view())
                 ? List.of(Topic.GIVE_REFERENCES, Topic.GIVE_REGISTERS)
                 : List.of(Topic.GIVE_REFERENCES);

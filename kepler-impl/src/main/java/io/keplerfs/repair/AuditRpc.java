@@ -1,28 +1,23 @@
 package io.keplerfs.repair;
 
 import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Table;
-import com.google.common.collect.Tables;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.rpc.Rpc;
-import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -34,7 +29,7 @@ import java.util.function.Function;
  * answer    for each chunk u8: 0 complete, 1 incomplete, 2 no copy, 3 released
  * </pre>
  */
-record AuditRpc(Rpc rpc, Store store) {
+record AuditRpc(RepairContext node) {
     /** Chunks in one request, which the receiver looks up in a few milliseconds. */
     static final int MOST_CHUNKS = 200;
 
@@ -52,51 +47,36 @@ record AuditRpc(Rpc rpc, Store store) {
         RELEASED
     }
 
-    private static final List<Holding> BY_CODE = List.of(Holding.values());
-
     void serve() {
-        rpc.serve(MessageKind.AUDIT, this::answer);
+        node.rpc()
+                .answer(MessageKind.AUDIT, (from, head, body) -> answer(head.version(), head.list(WireReader::chunk)));
     }
 
     /** Asks some nodes about each chunk. Nodes that do not answer are missing in the result. Never fails. */
     CompletableFuture<Table<ChunkRef, NodeId, Holding>> ask(
             VersionId upload, List<ChunkRef> chunks, Function<ChunkRef, List<NodeId>> nodes) {
-        Map<NodeId, List<ChunkRef>> questions = new TreeMap<>();
-        chunks.forEach(chunk -> nodes.apply(chunk).stream()
-                .filter(rpc::reachable)
-                .forEach(node -> questions
-                        .computeIfAbsent(node, first -> new ArrayList<>())
-                        .add(chunk)));
-        Table<ChunkRef, NodeId, Holding> answers = Tables.synchronizedTable(HashBasedTable.create());
-        List<CompletableFuture<Void>> calls = new ArrayList<>();
-        questions.forEach((node, asked) -> {
-            WireWriter request = new WireWriter().u8(MessageKind.AUDIT.code()).version(upload);
-            request.list(asked, (out, chunk) -> out.chunk(chunk.id()));
-            calls.add(rpc.call(node, Lane.CONTROL, Message.of(request.toBuffer()), TIMEOUT)
-                    .thenApply(answer -> new WireReader(answer.head()))
-                    .thenAccept(codes -> asked.forEach(chunk -> answers.put(chunk, node, BY_CODE.get(codes.u8())))));
-        });
-        return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).handle((all, silent) -> answers);
+        ListMultimap<NodeId, ChunkRef> shares = RepairContext.byNode(chunks, nodes);
+        return node.askEach(shares.keySet(), peer -> ask(peer, upload, shares.get(peer)))
+                .thenApply(answers -> {
+                    Table<ChunkRef, NodeId, Holding> all = HashBasedTable.create();
+                    answers.forEach((peer, held) -> all.column(peer).putAll(held));
+                    return all;
+                });
     }
 
-    private void answer(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder) {
-        VersionId upload = head.version();
-        List<ChunkId> chunks = head.list(WireReader::chunk);
-        if (chunks.size() > MOST_CHUNKS) {
-            responder.fail("asked about " + chunks.size() + " chunks, the most is " + MOST_CHUNKS);
-            return;
-        }
-        CompletableFuture<ByteBuffer> read = store.read(tables -> {
+    private CompletableFuture<Map<ChunkRef, Holding>> ask(NodeId peer, VersionId upload, List<ChunkRef> chunks) {
+        WireWriter request = MessageKind.AUDIT.request().version(upload);
+        List<ChunkRef> distinct = chunks.stream().distinct().toList();
+        request.list(distinct, (out, chunk) -> out.chunk(chunk.id()));
+        return node.rpc().ask(peer, request, TIMEOUT, in -> Maps.toMap(distinct, chunk -> in.constant(Holding.class)));
+    }
+
+    private CompletableFuture<Message> answer(VersionId upload, List<ChunkId> chunks) {
+        DigestMessages.atMost(MOST_CHUNKS, chunks);
+        return node.store().read(tables -> {
             WireWriter codes = new WireWriter();
-            chunks.forEach(chunk -> codes.u8(BY_CODE.indexOf(holding(tables, chunk, upload))));
-            return codes.toBuffer();
-        });
-        read.whenComplete((codes, failure) -> {
-            if (failure != null) {
-                responder.fail("cannot read what this node holds: " + failure.getMessage());
-            } else {
-                responder.respond(Message.of(codes));
-            }
+            chunks.forEach(chunk -> codes.constant(holding(tables, chunk, upload)));
+            return codes.toMessage();
         });
     }
 

@@ -1,6 +1,7 @@
 package io.keplerfs.repair;
 
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
@@ -18,13 +19,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It queues the hint itself and does not rely on read repair, which queues nothing while the queue is long.
  */
-final class CopyRecovery {
+record CopyRecovery(RepairContext node) {
     /** Limit for copies that are queued for this node, so that the queue stays short. */
     static final int MAX_HINTS = 1_000;
 
     private static final Logger log = LoggerFactory.getLogger(CopyRecovery.class);
-
-    private final RepairContext node;
 
     /** What was done about a lost copy. */
     enum Outcome {
@@ -42,33 +41,34 @@ final class CopyRecovery {
         RETRY_LATER
     }
 
-    CopyRecovery(RepairContext node) {
-        this.node = node;
-    }
-
     /** Queues the copy durably, unless no node has a good one. Never fails. */
     CompletableFuture<Outcome> recover(ChunkRow lost) {
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        node.loop().when(node.store().read(tables -> lackOf(tables, lost.id())), (lack, failure) -> {
-            Ownership ownership = node.views().ownership().orElse(null);
-            if (lack == null || ownership == null) {
-                outcome.complete(Outcome.RETRY_LATER);
-            } else if (!lack.isLost()) {
-                outcome.complete(Outcome.NOT_LOST);
-            } else if (lack.pins().isEmpty() || !ownsChunk(ownership, lost.id())) {
-                outcome.complete(Outcome.NOT_NEEDED);
-            } else if (lack.queued() >= MAX_HINTS) {
-                outcome.complete(Outcome.RETRY_LATER);
-            } else {
-                findAndQueue(
-                                new ChunkRef(lost.id(), lost.sizeBytes()),
-                                lack.pins().get(0),
-                                ownership)
-                        .whenComplete((found, failed) ->
-                                outcome.complete(failed == null && found != null ? found : Outcome.RETRY_LATER));
-            }
-        });
-        return outcome;
+        return node.loop()
+                .onLoop(node.store().read(tables -> lackOf(tables, lost.id())))
+                .thenCompose(lack -> recover(new ChunkRef(lost.id(), lost.sizeBytes()), lack))
+                .exceptionally(failure -> {
+                    log.debug("chunk {} could not be queued and will be retried: {}", lost.id(), failure.toString());
+                    return Outcome.RETRY_LATER;
+                });
+    }
+
+    private CompletableFuture<Outcome> recover(ChunkRef chunk, Lack lack) {
+        Ownership ownership = node.views().ownership().orElseThrow();
+        int partition = ownership.newest().ring().partitionOf(chunk.id());
+        if (!lack.isLost()) {
+            return CompletableFuture.completedFuture(Outcome.NOT_LOST);
+        } else if (lack.pins().isEmpty() || !ownership.owns(node.self(), partition)) {
+            return CompletableFuture.completedFuture(Outcome.NOT_NEEDED);
+        } else if (lack.queued() >= MAX_HINTS) {
+            return CompletableFuture.completedFuture(Outcome.RETRY_LATER);
+        }
+        Pin pin = lack.pins().get(0);
+        return findSource(chunk, pin, ownership)
+                .thenCompose(outcome -> outcome == Outcome.LOST_EVERYWHERE
+                        ? CompletableFuture.completedFuture(outcome)
+                        : node.handoff()
+                                .hint(chunk, pin, List.of(node.self()), "scrub")
+                                .thenApply(queued -> outcome));
     }
 
     /**
@@ -92,34 +92,19 @@ final class CopyRecovery {
         return new Lack(isLost, tables.pins(chunk), queued);
     }
 
-    private boolean ownsChunk(Ownership ownership, ChunkId chunk) {
-        int partition = ownership.newest().ring().partitionOf(chunk);
-        return ownership.ownerSets(partition).stream().anyMatch(owners -> owners.contains(node.self()));
-    }
-
     /** Fetches no bytes, only asks for a copy with the right hash. The queue fetches it within the bandwidth limit. */
-    private CompletableFuture<Outcome> findAndQueue(ChunkRef chunk, Pin pin, Ownership ownership) {
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        node.loop().when(node.handoff().fetcher().fetch(chunk, pin, 0, 0, true, ownership), (none, notFound) -> {
-            if (notFound instanceof CorruptFileException) {
+    private CompletableFuture<Outcome> findSource(ChunkRef chunk, Pin pin, Ownership ownership) {
+        return node.handoff().fetcher().fetch(chunk, pin, 0, 0, true, ownership).handle((none, notFound) -> {
+            if (CompletionFailures.unwrap(notFound) instanceof CorruptFileException) {
                 log.warn(
                         "chunk {} of {}/{} is damaged or missing on every node; restore the file from elsewhere, or look"
                                 + " into quarantine/ on each node",
                         chunk.id(),
                         pin.bucket(),
                         pin.key());
-                outcome.complete(Outcome.LOST_EVERYWHERE);
-                return;
+                return Outcome.LOST_EVERYWHERE;
             }
-            node.loop().when(node.handoff().hint(chunk, pin, List.of(node.self()), "scrub"), (queued, failure) -> {
-                if (failure != null) {
-                    log.debug("chunk {} could not be queued and will be retried: {}", chunk.id(), failure.toString());
-                    outcome.complete(Outcome.RETRY_LATER);
-                } else {
-                    outcome.complete(notFound == null ? Outcome.QUEUED : Outcome.QUEUED_WITHOUT_SOURCE);
-                }
-            });
+            return notFound == null ? Outcome.QUEUED : Outcome.QUEUED_WITHOUT_SOURCE;
         });
-        return outcome;
     }
 }

@@ -2,9 +2,7 @@ package io.keplerfs.repair;
 
 import io.keplerfs.loop.Loop;
 import io.keplerfs.monitor.NodeReport;
-import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.view.View;
 import java.util.concurrent.CompletableFuture;
@@ -16,55 +14,43 @@ public final class CopyReporter {
     private static final int PAUSE_PER_READ = 10;
 
     private final RepairContext node;
-    private final ReplicationQueue queue;
-    private final Bandwidth bandwidth;
     private final AntiEntropy antiEntropy;
     private @Nullable CompletableFuture<Sums> sums;
     private long nextReadNanos;
 
     private record Sums(NodeReport.Queued moves, NodeReport.Queued hints) {}
 
-    private record Findings(long checkedEpoch, long damagedChunks, boolean rebalancing) {}
-
-    public CopyReporter(RepairContext node, ReplicationQueue queue, Bandwidth bandwidth, AntiEntropy antiEntropy) {
+    public CopyReporter(RepairContext node, AntiEntropy antiEntropy) {
         this.node = node;
-        this.queue = queue;
-        this.bandwidth = bandwidth;
         this.antiEntropy = antiEntropy;
     }
 
     /** The sums of a long queue can be some seconds old. Whether anything is missing is always fresh. */
     public CompletableFuture<NodeReport.Copies> report() {
-        long cap = bandwidth.bytesPerSecond();
-        return findings()
-                .thenCombine(
-                        sums(),
-                        (found, queued) -> new NodeReport.Copies(
-                                found.checkedEpoch(),
-                                found.damagedChunks(),
-                                found.rebalancing(),
-                                queued.moves(),
-                                queued.hints(),
-                                cap,
-                                queue.copiesPaused(),
-                                node.handoff().bytesPerSecondTo(),
-                                node.handoff().bytesPerSecondFrom()));
+        long epoch = node.settledView().map(View::epoch).orElse(0L);
+        // Comparisons fill the queue, so they must have ended before an empty queue proves anything.
+        boolean compared = antiEntropy.comparedEpoch() == epoch;
+        long cap = node.bandwidth().bytesPerSecond();
+        return sums().thenCompose(queued ->
+                node.queue().owes().thenCompose(owes -> report(compared && !owes ? epoch : 0, queued, cap)));
     }
 
-    private CompletableFuture<Findings> findings() {
-        long epoch = node.settledView().map(View::epoch).orElse(0L);
-        // Searches fill the queue, so they must have ended before an empty queue proves anything.
-        boolean searched = antiEntropy.comparedEpoch() == epoch;
-        return queue.owes()
-                .thenCompose(owes -> node.store().read(tables -> {
-                    boolean rebalancing = tables.isQueued(ChunkHandoff.MOVE);
-                    return new Findings(
-                            searched && !owes && !rebalancing ? epoch : 0, tables.damagedChunks(), rebalancing);
-                }));
+    private CompletableFuture<NodeReport.Copies> report(long checkedEpoch, Sums queued, long cap) {
+        return node.store()
+                .read(tables -> new NodeReport.Copies(
+                        tables.isQueued(ChunkHandoff.MOVE) ? 0 : checkedEpoch,
+                        tables.damagedChunks(),
+                        tables.isQueued(ChunkHandoff.MOVE),
+                        queued.moves(),
+                        queued.hints(),
+                        cap,
+                        node.queue().copiesPaused(),
+                        node.handoff().bytesPerSecondTo(),
+                        node.handoff().bytesPerSecondFrom()));
     }
 
     private CompletableFuture<Sums> sums() {
-        if (Backlog.copies(queue.backlog()) == 0) {
+        if (Backlog.copies(node.queue().backlog()) == 0) {
             return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE));
         }
         Loop loop = node.loop();
@@ -78,7 +64,7 @@ public final class CopyReporter {
     }
 
     private CompletableFuture<NodeReport.Queued> queued(String kind) {
-        long doneBytes = queue.bytesDoneInRound(kind);
+        long doneBytes = node.queue().bytesDoneInRound(kind);
         return node.store().read(tables -> NodeReport.Queued.of(tables.backlogOf(kind), doneBytes));
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.repair;
 
 import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.Lacking;
+import io.keplerfs.repair.DigestMessages.Question;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.rpc.MessageKind;
@@ -18,13 +19,14 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,60 +70,60 @@ final class DigestClient {
         return informed;
     }
 
-    CompletableFuture<SortedMap<Integer, Digest>> roots(DigestKind kind, BitSet partitions) {
+    <T> T requireInformed(T answer) {
+        if (!wasInformed()) {
+            throw new ComparisonStoppedException(peer + " is not informed in stage " + stage);
+        }
+        return answer;
+    }
+
+    CompletableFuture<Map<Integer, Digest>> roots(DigestKind kind, BitSet partitions) {
         return ask(
-                DigestMessages.writePartitions(question(DigestMessages.ROOTS, kind), partitions),
-                DigestMessages::readSums);
+                DigestMessages.writePartitions(question(Question.ROOTS, kind), partitions), DigestMessages::readSums);
     }
 
     CompletableFuture<List<List<Digest>>> cells(DigestKind kind, List<Integer> partitions) {
-        WireWriter out = question(DigestMessages.CELLS, kind).list(partitions, WireWriter::uint);
-        return ask(out, in -> {
-            List<List<Digest>> cells = new ArrayList<>();
-            partitions.forEach(partition -> cells.add(DigestMessages.readCells(in)));
-            return cells;
-        });
+        WireWriter out = question(Question.CELLS, kind).list(partitions, WireWriter::uint);
+        return ask(
+                out,
+                in -> Stream.generate(() -> DigestMessages.readCells(in))
+                        .limit(partitions.size())
+                        .toList());
     }
 
     CompletableFuture<List<Item>> items(List<DigestCell> cells, Item after) {
-        WireWriter out = question(DigestMessages.ITEMS, DigestKind.REGISTERS);
+        WireWriter out = question(Question.ITEMS, DigestKind.REGISTERS);
         after.write(out.list(cells, (writer, cell) -> writer.uint(cell.index())));
         return ask(out, in -> in.list(Item::read));
     }
 
     CompletableFuture<List<RegisterEntry>> registers(List<Item> wanted) {
-        WireWriter out = question(DigestMessages.REGISTERS, DigestKind.REGISTERS);
+        WireWriter out = question(Question.REGISTERS, DigestKind.REGISTERS);
         return ask(out.list(wanted, (writer, each) -> each.write(writer)), in -> in.list(RegisterEntry::read));
     }
 
     CompletableFuture<List<ReferenceEntry>> references(List<DigestCell> cells, @Nullable Reference cursor) {
-        WireWriter out = question(DigestMessages.REFERENCES, DigestKind.CHUNKS);
-        out.list(cells, (writer, cell) -> writer.uint(cell.index())).bool(cursor != null);
-        if (cursor != null) {
-            DigestMessages.writeReference(out, cursor);
-        }
+        WireWriter out = question(Question.REFERENCES, DigestKind.CHUNKS);
+        out.list(cells, (writer, cell) -> writer.uint(cell.index()));
+        out.optional(Optional.ofNullable(cursor), DigestMessages::writeReference);
         return ask(out, in -> in.list(ReferenceEntry::read));
     }
 
     /** Has an owner {@linkplain ReferenceRepair#take take} these references. */
     CompletableFuture<Lacking> offer(List<ReferenceEntry> entries) {
-        WireWriter out = question(DigestMessages.OFFER, DigestKind.CHUNKS);
+        WireWriter out = question(Question.OFFER, DigestKind.CHUNKS);
         return ask(out.list(entries, (writer, each) -> each.write(writer)), Lane.CONTROL, SLOW_TIMEOUT, Lacking::read);
     }
 
     /** Has an owner {@linkplain ReferenceRepair#verify verify} its copies. */
     CompletableFuture<Lacking> verify(List<ChunkRow> chunks, boolean hash) {
-        WireWriter out = question(DigestMessages.VERIFY, DigestKind.CHUNKS).bool(hash);
+        WireWriter out = question(Question.VERIFY, DigestKind.CHUNKS).bool(hash);
         out.list(chunks, (writer, chunk) -> writer.chunk(chunk.id()).uint(chunk.sizeBytes()));
         return ask(out, Lane.BULK, SLOW_TIMEOUT, Lacking::read);
     }
 
-    private WireWriter question(int question, DigestKind kind) {
-        return new WireWriter()
-                .u8(MessageKind.COMPARE.code())
-                .u8(question)
-                .int64(stage)
-                .u8(kind.code());
+    private WireWriter question(Question question, DigestKind kind) {
+        return MessageKind.COMPARE.request().constant(question).int64(stage).constant(kind);
     }
 
     private <T> CompletableFuture<T> ask(WireWriter question, Function<WireReader, T> answer) {

@@ -4,6 +4,7 @@ import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Sets;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
@@ -280,9 +281,7 @@ final class DigestComparison {
 
     private CompletableFuture<List<RegisterEntry>> giveRegisters(List<Item> wanted) {
         return store.read(tables -> DigestServer.registers(tables, wanted))
-                .thenCompose(rows -> CompletableFuture.allOf(
-                                rows.stream().map(this::giveRegister).toArray(CompletableFuture[]::new))
-                        .thenApply(all -> rows));
+                .thenCompose(rows -> Futures.all(rows, this::giveRegister).thenApply(all -> rows));
     }
 
     private CompletableFuture<Void> giveRegister(RegisterEntry row) {

@@ -1,10 +1,10 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.ImmutableMap;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
-import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
@@ -16,8 +16,6 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -52,13 +50,15 @@ import java.util.stream.IntStream;
  * </pre>
  */
 final class DigestMessages {
-    static final int ROOTS = 0;
-    static final int CELLS = 1;
-    static final int ITEMS = 2;
-    static final int REGISTERS = 3;
-    static final int REFERENCES = 4;
-    static final int OFFER = 5;
-    static final int VERIFY = 6;
+    enum Question {
+        ROOTS,
+        CELLS,
+        ITEMS,
+        REGISTERS,
+        REFERENCES,
+        OFFER,
+        VERIFY
+    }
 
     static final int FOLLOWS = 0;
     static final int OTHER_STAGE = 1;
@@ -75,10 +75,6 @@ final class DigestMessages {
     static final int MAX_ROWS = 200;
     /** An answer ends after this many bytes of values. */
     static final int MAX_VALUE_BYTES = 1 << 20;
-
-    /** Index is the number on the wire. */
-    private static final List<Reference.State> STATES =
-            List.of(Reference.State.INTENT, Reference.State.REF, Reference.State.DROPPED);
 
     private DigestMessages() {}
 
@@ -151,17 +147,14 @@ final class DigestMessages {
     }
 
     static void writeReference(WireWriter out, Reference reference) {
-        Pin pin = reference.pin();
-        out.chunk(reference.chunk()).version(pin.upload()).text(pin.bucket()).text(pin.key());
-        out.u8(STATES.indexOf(reference.state())).int64(reference.sinceMillis());
+        out.chunk(reference.chunk())
+                .pin(reference.pin())
+                .constant(reference.state())
+                .int64(reference.sinceMillis());
     }
 
     static Reference readReference(WireReader in) {
-        return new Reference(
-                in.chunk(),
-                new Pin(in.version(), in.text(), in.text()),
-                in.constant(Reference.State.class),
-                in.int64());
+        return new Reference(in.chunk(), in.pin(), in.constant(Reference.State.class), in.int64());
     }
 
     /** A ring gives neighbouring partitions to the same owners, so they travel as ranges. */
@@ -178,6 +171,13 @@ final class DigestMessages {
         in.list(range -> IntStream.rangeClosed(partition(range), partition(range)))
                 .forEach(range -> range.forEach(partitions::set));
         return partitions;
+    }
+
+    static <T> List<T> atMost(int most, List<T> items) {
+        if (items.size() > most) {
+            throw new MalformedMessageException("asked about " + items.size() + " items, the limit is " + most);
+        }
+        return items;
     }
 
     static void write(WireWriter out, Digest digest) {
@@ -200,18 +200,12 @@ final class DigestMessages {
         return partition;
     }
 
-    static void writeSums(WireWriter out, SortedMap<Integer, Digest> sums) {
-        out.list(List.copyOf(sums.entrySet()), (writer, sum) -> {
-            writer.uint(sum.getKey());
-            write(writer, sum.getValue());
-        });
+    static void writeSums(WireWriter out, Map<Integer, Digest> sums) {
+        out.list(List.copyOf(sums.entrySet()), (writer, sum) -> write(writer.uint(sum.getKey()), sum.getValue()));
     }
 
-    static SortedMap<Integer, Digest> readSums(WireReader in) {
-        SortedMap<Integer, Digest> sums = new TreeMap<>();
-        in.list(reader -> Map.entry(partition(reader), digest(reader)))
-                .forEach(sum -> sums.put(sum.getKey(), sum.getValue()));
-        return sums;
+    static Map<Integer, Digest> readSums(WireReader in) {
+        return ImmutableMap.copyOf(in.list(sum -> Map.entry(partition(sum), digest(sum))));
     }
 
     static void writeCells(WireWriter out, List<Digest> cells) {

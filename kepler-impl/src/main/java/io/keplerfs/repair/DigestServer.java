@@ -1,13 +1,13 @@
 package io.keplerfs.repair;
 
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.OwnershipStageGate;
 import io.keplerfs.repair.DigestMessages.Item;
 import io.keplerfs.repair.DigestMessages.Lacking;
+import io.keplerfs.repair.DigestMessages.Question;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.DigestMessages.RegisterEntry;
 import io.keplerfs.replication.ChunkRef;
-import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Digest;
@@ -17,160 +17,125 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Answers the requests of a {@link DigestClient} from this node's store. Thread-safe. */
-final class DigestServer {
-    private final Store store;
-    private final OwnershipStageGate gate;
-    private final ReferenceRepair references;
-    private final LongSupplier informedEpoch;
-
-    DigestServer(
-            Rpc rpc, Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch) {
-        this.store = store;
-        this.gate = gate;
-        this.references = references;
-        this.informedEpoch = informedEpoch;
-        rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> answer(from, head, responder));
-    }
-
-    private void answer(NodeId from, WireReader in, Transport.Responder responder) {
-        // Read before the tables: an epoch that is too low only makes the caller more careful.
-        WireWriter out = new WireWriter().u8(DigestMessages.FOLLOWS).int64(informedEpoch.getAsLong());
-        new Request(from, in, out).answer().whenComplete((done, failure) -> {
-            if (failure == null) {
-                responder.respond(Message.of(out.toBuffer()));
-            } else if (CompletionFailures.unwrap(failure) instanceof ComparisonStoppedException) {
-                responder.respond(Message.of(
-                        new WireWriter().u8(DigestMessages.OTHER_STAGE).toBuffer()));
-            } else {
-                responder.fail("cannot compare: " + failure.getMessage());
-            }
-        });
-    }
-
-    /** Reads one question and writes its answer. */
-    private final class Request {
-        private final NodeId from;
-        private final WireReader in;
-        private final WireWriter out;
-        private final int question;
-        private final long stage;
-        private final DigestKind kind;
-
-        Request(NodeId from, WireReader in, WireWriter out) {
-            this.from = from;
-            this.in = in;
-            this.out = out;
-            this.question = in.u8();
-            this.stage = in.int64();
-            this.kind = in.constant(DigestKind.class);
-        }
-
-        CompletableFuture<Void> answer() {
-            return switch (question) {
-                case DigestMessages.ROOTS -> answerRoots(DigestMessages.readPartitions(in));
-                case DigestMessages.CELLS ->
-                    answerCells(list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS));
-                case DigestMessages.ITEMS -> answerItems(cells(), Item.read(in));
-                case DigestMessages.REGISTERS -> answerRegisters(list(Item::read, DigestMessages.MAX_ROWS));
-                case DigestMessages.REFERENCES ->
-                    answerReferences(cells(), in.bool() ? DigestMessages.readReference(in) : null);
-                case DigestMessages.OFFER -> answerOffer(list(ReferenceEntry::read, DigestMessages.MAX_ROWS));
-                case DigestMessages.VERIFY -> answerVerify(in.bool());
-                default -> throw new MalformedMessageException("no question has the number " + question);
-            };
-        }
-
-        private CompletableFuture<Void> answerRoots(BitSet partitions) {
-            return read(tables -> roots(tables, kind, partitions))
-                    .thenAccept(roots -> DigestMessages.writeSums(out, roots));
-        }
-
-        private CompletableFuture<Void> answerCells(List<Integer> partitions) {
-            return read(tables -> partitions.stream()
-                            .map(partition -> tables.digestCells(kind, partition))
-                            .toList())
-                    .thenAccept(all -> all.forEach(cells -> DigestMessages.writeCells(out, cells)));
-        }
-
-        private CompletableFuture<Void> answerItems(List<DigestCell> cells, Item after) {
-            return read(tables -> items(tables, cells, after))
-                    .thenAccept(items -> out.list(items, (writer, item) -> item.write(writer)));
-        }
-
-        private CompletableFuture<Void> answerRegisters(List<Item> wanted) {
-
-            return read(tables -> registers(tables, wanted))
-                    .thenAccept(rows -> out.list(rows, (writer, row) -> row.write(writer)));
-        }
-
-        private CompletableFuture<Void> answerReferences(List<DigestCell> cells, @Nullable Reference cursor) {
-            return read(tables -> references.page(tables, cells, cursor))
-                    .thenAccept(page -> out.list(page, (writer, entry) -> entry.write(writer)));
-        }
-
-        private CompletableFuture<Void> answerOffer(List<ReferenceEntry> entries) {
-            return asOwner(
-                    () -> references.take(from, entries).thenApply(imported -> new Lacking(imported.lacking(), 0)));
-        }
-
-        private CompletableFuture<Void> answerVerify(boolean hash) {
-            List<ChunkRef> chunks = list(each -> new ChunkRef(each.chunk(), each.uint()), DigestMessages.MAX_VERIFIED);
-            return asOwner(() -> references.verify(chunks, hash));
-        }
-
-        /** The caller gives its copy up after this answer. So this node must be an owner from the start of the work to its end. */
-        private CompletableFuture<Void> asOwner(Supplier<CompletableFuture<Lacking>> work) {
-            in.end();
-            return store.read(this::requireStage)
-                    .thenCompose(same -> work.get())
-                    .thenCompose(lacking -> store.read(this::requireStage).thenRun(() -> lacking.write(out)));
-        }
-
-        private <T> CompletableFuture<T> read(Function<Store.Snapshot, T> query) {
-            in.end();
-            return store.read(tables -> {
-                if (kind == DigestKind.REGISTERS) {
-                    requireStage(tables);
-                }
-                return query.apply(tables);
-            });
-        }
-
-        private boolean requireStage(Store.Snapshot tables) {
-            if (gate.stage(tables) != stage) {
-                throw new ComparisonStoppedException("this node is not in stage " + stage);
-            }
-            return true;
-        }
-
-        private List<DigestCell> cells() {
+record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch)
+        implements Rpc.AsyncServer {
+    /** A question whose head is read, and its answer so far. */
+    private record Request(Question question, long stage, DigestKind kind, WireReader in, WireWriter out) {
+        List<DigestCell> cells() {
             return list(each -> DigestMessages.readCell(each, kind), DigestMessages.MAX_CELLS);
         }
 
-        private <T> List<T> list(Function<WireReader, T> item, int most) {
-            List<T> items = in.list(item);
-            if (items.size() > most) {
-                throw new MalformedMessageException("asked about " + items.size() + " items, the limit is " + most);
-            }
-            return items;
+        <T> List<T> list(Function<WireReader, T> item, int most) {
+            return DigestMessages.atMost(most, in.list(item));
         }
+    }
+
+    @Override
+    public CompletableFuture<Message> answer(NodeId from, WireReader in, ByteBuffer body) {
+        // Read before the tables: an epoch that is too low only makes the caller more careful.
+        WireWriter out = new WireWriter().u8(DigestMessages.FOLLOWS).int64(informedEpoch.getAsLong());
+        Message refusal = new WireWriter().u8(DigestMessages.OTHER_STAGE).toMessage();
+        return answer(
+                        from,
+                        new Request(in.constant(Question.class), in.int64(), in.constant(DigestKind.class), in, out))
+                .thenApply(written -> out.toMessage())
+                .exceptionallyCompose(Futures.fallback(ComparisonStoppedException.class, refusal));
+    }
+
+    /** One case for each method of {@link DigestClient}. */
+    private CompletableFuture<Void> answer(NodeId from, Request request) {
+        WireReader in = request.in;
+        return switch (request.question) {
+            case ROOTS -> {
+                BitSet partitions = DigestMessages.readPartitions(in);
+                yield read(request, tables -> roots(tables, request.kind, partitions))
+                        .thenAccept(roots -> DigestMessages.writeSums(request.out, roots));
+            }
+            case CELLS -> {
+                List<Integer> partitions = request.list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS);
+                yield read(request, tables -> cells(tables, request.kind, partitions))
+                        .thenAccept(all -> all.forEach(cells -> DigestMessages.writeCells(request.out, cells)));
+            }
+            case ITEMS -> answerItems(request, request.cells(), Item.read(in));
+            case REGISTERS -> answerRegisters(request, request.list(Item::read, DigestMessages.MAX_ROWS));
+            case REFERENCES -> answerReferences(request, request.cells(), in.optional(DigestMessages::readReference));
+            case OFFER -> answerOffer(request, from, request.list(ReferenceEntry::read, DigestMessages.MAX_ROWS));
+            case VERIFY -> answerVerify(request, in.bool());
+        };
+    }
+
+    private CompletableFuture<Void> answerItems(Request request, List<DigestCell> cells, Item after) {
+        return readList(request, tables -> items(tables, cells, after), Item::write);
+    }
+
+    private CompletableFuture<Void> answerRegisters(Request request, List<Item> wanted) {
+        return readList(request, tables -> registers(tables, wanted), RegisterEntry::write);
+    }
+
+    private CompletableFuture<Void> answerReferences(
+            Request request, List<DigestCell> cells, Optional<Reference> last) {
+        return readList(request, tables -> references.page(tables, cells, last.orElse(null)), ReferenceEntry::write);
+    }
+
+    private CompletableFuture<Void> answerOffer(Request request, NodeId from, List<ReferenceEntry> entries) {
+        return asOwner(request, () -> references.take(from, entries).thenApply(done -> new Lacking(done.lacking(), 0)));
+    }
+
+    private CompletableFuture<Void> answerVerify(Request request, boolean hash) {
+        List<ChunkRef> chunks = request.list(in -> new ChunkRef(in.chunk(), in.uint()), DigestMessages.MAX_VERIFIED);
+        return asOwner(request, () -> references.verify(chunks, hash));
+    }
+
+    /** The caller gives its copy up after this answer. So this node must be an owner from the start of the work to its end. */
+    private CompletableFuture<Void> asOwner(Request request, Supplier<CompletableFuture<Lacking>> work) {
+        request.in.end();
+        Function<Store.Snapshot, Boolean> check = tables -> requireStage(request.stage, tables);
+        return store.read(check)
+                .thenCompose(same -> work.get())
+                .thenCompose(lacking -> store.read(check).thenRun(() -> lacking.write(request.out)));
+    }
+
+    private <T> CompletableFuture<Void> readList(
+            Request request, Function<Store.Snapshot, List<T>> query, BiConsumer<T, WireWriter> write) {
+        return read(request, query).thenAccept(all -> request.out.list(all, (out, each) -> write.accept(each, out)));
+    }
+
+    private <T> CompletableFuture<T> read(Request request, Function<Store.Snapshot, T> query) {
+        request.in.end();
+        return store.read(tables -> {
+            if (request.kind == DigestKind.REGISTERS) {
+                requireStage(request.stage, tables);
+            }
+            return query.apply(tables);
+        });
+    }
+
+    private boolean requireStage(long stage, Store.Snapshot tables) {
+        if (gate.stage(tables) != stage) {
+            throw new ComparisonStoppedException("this node is not in stage " + stage);
+        }
+        return true;
+    }
+
+    private static List<List<Digest>> cells(Store.Snapshot tables, DigestKind kind, List<Integer> partitions) {
+        return partitions.stream().map(at -> tables.digestCells(kind, at)).toList();
     }
 
     /** The roots of those of the partitions that are not empty. */

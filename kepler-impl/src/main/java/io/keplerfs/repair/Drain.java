@@ -4,7 +4,6 @@ import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Message;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
@@ -12,6 +11,7 @@ import io.keplerfs.view.ViewAdmin;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,31 +33,24 @@ public final class Drain {
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
     private final Handover handover;
-    private final ReplicationQueue queue;
     private final ViewAdmin viewAdmin;
     private long stage;
 
     /** Also serves {@link MessageKind#DRAIN_PROGRESS}, which returns {@code long left}: what the owners may still lack. */
-    public Drain(
-            RepairContext node,
-            AntiEntropy antiEntropy,
-            Handover handover,
-            ReplicationQueue queue,
-            ViewAdmin viewAdmin) {
+    public Drain(RepairContext node, AntiEntropy antiEntropy, Handover handover, ViewAdmin viewAdmin) {
         this.node = node;
         this.antiEntropy = antiEntropy;
         this.handover = handover;
-        this.queue = queue;
         this.viewAdmin = viewAdmin;
         node.rpc()
-                .serve(
+                .answer(
                         MessageKind.DRAIN_PROGRESS,
-                        (from, head, body, responder) -> node.loop().execute(() -> answer(responder)));
+                        (from, head, body) -> CompletableFuture.supplyAsync(this::progress, node.loop()::execute));
     }
 
-    private void answer(Transport.Responder responder) {
+    private Message progress() {
         long left = node.isIn(stage) ? antiEntropy.lackingAtOwners() : NOT_DRAINING;
-        responder.respond(Message.of(new WireWriter().int64(left).toBuffer()));
+        return new WireWriter().int64(left).toMessage();
     }
 
     /** Begins if a view has settled in which this node drains. */
@@ -70,42 +63,38 @@ public final class Drain {
 
     /** @param verified the last chunk that the owners have checked */
     private void step(Ownership settled, @Nullable ChunkId verified) {
-        if (!node.isIn(settled.stage())) {
-            return;
+        if (node.isIn(settled.stage())) {
+            node.loop().when(verifyOrLeave(settled, verified), (next, failure) -> {
+                if (next != null && next.isPresent()) {
+                    step(settled, next.get());
+                } else {
+                    node.loop().schedule(CHECK_EVERY, () -> step(settled, verified));
+                }
+            });
         }
-        Runnable again = () -> node.loop().schedule(CHECK_EVERY, () -> step(settled, verified));
-        if (antiEntropy.comparedEpoch() != settled.current().epoch()) {
-            again.run();
-            return;
-        }
-        node.loop()
-                .when(
-                        node.store().read(tables -> tables.chunksAfter(verified, DigestMessages.MAX_VERIFIED)),
-                        (rows, failure) -> {
-                            if (rows == null) {
-                                again.run();
-                            } else if (rows.isEmpty()) {
-                                leave(settled.current()).whenComplete((left, refused) -> again.run());
-                            } else {
-                                verify(settled, rows, again);
-                            }
-                        });
     }
 
-    private void verify(Ownership settled, List<ChunkRow> rows, Runnable again) {
+    /** Completes with the last chunk of the next page if the owners have all of it. Leaves after the last page. */
+    private CompletableFuture<Optional<ChunkId>> verifyOrLeave(Ownership settled, @Nullable ChunkId verified) {
+        if (antiEntropy.comparedEpoch() != settled.current().epoch()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return node.loop()
+                .onLoop(node.store().read(tables -> tables.chunksAfter(verified, DigestMessages.MAX_VERIFIED)))
+                .thenCompose(rows -> rows.isEmpty()
+                        ? leave(settled.current()).thenApply(left -> Optional.empty())
+                        : verify(settled, rows));
+    }
+
+    private CompletableFuture<Optional<ChunkId>> verify(Ownership settled, List<ChunkRow> rows) {
         List<ChunkRow> live =
                 rows.stream().filter(row -> row.state() == ChunkRow.State.LIVE).toList();
-        node.loop().when(handover.verified(settled, live, false), (good, failure) -> {
-            if (live.equals(good)) {
-                step(settled, rows.get(rows.size() - 1).id());
-            } else {
-                again.run();
-            }
-        });
+        Optional<ChunkId> last = Optional.of(rows.get(rows.size() - 1).id());
+        return handover.verified(settled, live, false).thenApply(good -> live.equals(good) ? last : Optional.empty());
     }
 
     private CompletableFuture<View> leave(View view) {
-        return node.loop().onLoop(queue.owes()).thenCompose(owes -> {
+        return node.loop().onLoop(node.queue().owes()).thenCompose(owes -> {
             if (owes) {
                 return CompletableFuture.completedFuture(view);
             }

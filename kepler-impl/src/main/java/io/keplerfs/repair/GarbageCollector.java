@@ -45,30 +45,27 @@ public final class GarbageCollector {
     private final Handover handover;
     private final RetentionTimes retention;
     private int slice;
-    private long sliceDueNanos;
 
-    public GarbageCollector(RepairContext node, AntiEntropy antiEntropy, Handover handover, RetentionTimes retention) {
+    public GarbageCollector(RepairContext node, AntiEntropy antiEntropy, Handover handover) {
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
         this.antiEntropy = antiEntropy;
         this.handover = handover;
-        this.retention = retention;
-        this.sliceDueNanos = loop.nanoTime();
+        this.retention = node.retention();
     }
 
     /** Starts the passes. Call once, on the loop. */
     public void start() {
-        emptyTrash();
-        pass();
+        node.repeat("emptying the trash", this::emptyTrash);
+        node.repeat("comparing files with rows", () -> reconcileSlice().thenApply(done -> retention.reconcileEvery()));
+        node.repeat("collecting chunks", () -> collectUnreferenced().thenApply(done -> retention.checkEvery()));
     }
 
-    private void emptyTrash() {
+    private CompletableFuture<Duration> emptyTrash() {
         long began = loop.nanoTime();
-        loop.when(store.purge(loop.time().millis() - kept(retention.trash()).toMillis()), (purged, failure) -> {
-            logFailure("emptying the trash", failure);
-            loop.schedule(purged == null || purged == 0 ? retention.checkEvery() : rest(began), this::emptyTrash);
-        });
+        return store.purge(loop.time().millis() - kept(retention.trash()).toMillis())
+                .thenApply(purged -> purged == 0 ? retention.checkEvery() : rest(began));
     }
 
     private Duration kept(Duration usually) {
@@ -78,22 +75,6 @@ public final class GarbageCollector {
     /** After each batch, clients have the disk for a third of the time that it took. */
     private Duration rest(long beganNanos) {
         return Duration.ofNanos((loop.nanoTime() - beganNanos) / 3);
-    }
-
-    private void pass() {
-        loop.when(reconcileSlice(), (different, unread) -> {
-            logFailure("comparing files with rows", unread);
-            loop.when(collectUnreferenced(), (done, failure) -> {
-                logFailure("collecting unreferenced chunks", failure);
-                loop.schedule(retention.checkEvery(), this::pass);
-            });
-        });
-    }
-
-    private static void logFailure(String step, @Nullable Throwable failure) {
-        if (failure != null) {
-            log.debug("{} failed and will be retried: {}", step, failure.toString());
-        }
     }
 
     /** @param sinceMillis when the chunk had been without a reference for long enough */
@@ -131,9 +112,8 @@ public final class GarbageCollector {
 
     private CompletableFuture<Integer> collect(Ownership settled, List<Due> page, Duration kept) {
         View view = settled.current();
-        List<Due> owned = page.stream()
-                .filter(due -> RepairContext.owners(view, due.chunk()).contains(node.self()))
-                .toList();
+        List<Due> owned =
+                page.stream().filter(due -> node.owns(view, due.chunk())).toList();
         List<ChunkId> unneeded = owned.stream()
                 .filter(due -> wasComparedSince(view, due))
                 .map(Due::chunk)
@@ -165,32 +145,22 @@ public final class GarbageCollector {
      * Compares the files of one part of the disk with their rows. If they differ, somebody may have deleted many files, so the
      * other parts follow at once.
      */
-    private CompletableFuture<Integer> reconcileSlice() {
-        long now = loop.nanoTime();
-        if (now - sliceDueNanos < 0) {
-            return CompletableFuture.completedFuture(0);
-        }
-        sliceDueNanos = now + retention.reconcileEvery().toNanos();
+    private CompletableFuture<Void> reconcileSlice() {
         slice = (slice + 1) % Store.SLICES;
-        int first = slice;
-        return store.reconcile(first)
-                .thenCompose(different ->
-                        different == 0 ? CompletableFuture.completedFuture(0) : reconcileOthers(first, 1, different))
-                .thenApply(different -> {
-                    if (different > 0) {
-                        log.warn(
-                                "{} chunks had a file without a row or a row without a file; check this node's disk",
-                                different);
-                        loop.execute(antiEntropy::compareAgain);
-                    }
-                    return different;
-                });
+        return reconcile(slice, 0, 0).thenAccept(different -> {
+            if (different > 0) {
+                log.warn(
+                        "{} chunks had a file without a row or a row without a file; check this node's disk",
+                        different);
+                loop.execute(antiEntropy::compareAgain);
+            }
+        });
     }
 
-    private CompletableFuture<Integer> reconcileOthers(int first, int done, int different) {
-        return done == Store.SLICES
+    private CompletableFuture<Integer> reconcile(int first, int done, int different) {
+        return done == Store.SLICES || (done > 0 && different == 0)
                 ? CompletableFuture.completedFuture(different)
                 : store.reconcile((first + done) % Store.SLICES)
-                        .thenCompose(more -> reconcileOthers(first, done + 1, different + more));
+                        .thenCompose(more -> reconcile(first, done + 1, different + more));
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.repair.DigestComparison.Topic;
@@ -17,20 +18,18 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,29 +47,17 @@ public final class Handover {
     private final Loop loop;
     private final Store store;
     private final AntiEntropy antiEntropy;
-    private final Supplier<UploadNeedCheck> needCheck;
-    private final Duration keep;
-    private final LongSupplier bytesPerSecond;
     private long changedNanos;
     private boolean running;
 
-    /** When the owners may be asked again, so that their hashing stays below the limit. */
+    /** When the owners may be asked again, so that their hashing stays below the limit for repair traffic. */
     private long hashedUntilNanos;
 
-    /** @param bytesPerSecond limit for repair traffic, below which the owners stay when they hash */
-    public Handover(
-            RepairContext node,
-            AntiEntropy antiEntropy,
-            Supplier<UploadNeedCheck> needCheck,
-            RetentionTimes retention,
-            LongSupplier bytesPerSecond) {
+    public Handover(RepairContext node, AntiEntropy antiEntropy) {
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
         this.antiEntropy = antiEntropy;
-        this.needCheck = needCheck;
-        this.keep = retention.surplusCopy();
-        this.bytesPerSecond = bytesPerSecond;
         this.changedNanos = loop.nanoTime();
         this.hashedUntilNanos = changedNanos;
     }
@@ -90,7 +77,8 @@ public final class Handover {
             return;
         }
         running = true;
-        boolean waited = loop.nanoTime() - changedNanos >= keep.toNanos();
+        boolean waited =
+                loop.nanoTime() - changedNanos >= node.retention().surplusCopy().toNanos();
         List<Integer> ready = antiEntropy.heldForOthers().stream()
                 .filter(partition -> waited && ownersAreEqual(settled.current(), partition))
                 .boxed()
@@ -143,7 +131,7 @@ public final class Handover {
         if (node.views().stage(tables) != settled.stage()) {
             return List.of();
         }
-        Predicate<VersionId> pending = needCheck.get().neededHere(tables);
+        Predicate<VersionId> pending = node.needCheck().get().neededHere(tables);
         Map<ChunkId, Set<VersionId>> uploads = new TreeMap<>();
         confirmed.stream()
                 .filter(entry -> !pending.test(entry.upload()))
@@ -163,17 +151,13 @@ public final class Handover {
 
     /** No digest counts these chunks. A read has brought them back from the trash, or an earlier pass has not freed them. */
     private CompletableFuture<Void> freeUnreferenced(Ownership settled, long dueMillis) {
+        Predicate<ChunkRow> isForeign = row -> !node.owns(settled.current(), row.id());
         return Pages.forEach(
                 loop,
                 GarbageCollector.PAGE,
                 ChunkRow::id,
                 cursor -> store.read(tables -> tables.unreferenced(dueMillis, cursor, GarbageCollector.PAGE)),
-                rows -> free(
-                        settled,
-                        rows.stream()
-                                .filter(row -> !RepairContext.owners(settled.current(), row.id())
-                                        .contains(node.self()))
-                                .toList()));
+                rows -> free(settled, rows.stream().filter(isForeign).toList()));
     }
 
     private CompletableFuture<Void> free(Ownership settled, List<ChunkRow> unreferenced) {
@@ -189,53 +173,38 @@ public final class Handover {
         return confirmed(settled, rows, ChunkRow::id, (owner, owned) -> owner.verify(owned, hash));
     }
 
-    /** Asks each owner about its share of the items, and returns those that the owners do not lack. */
+    /** Asks each owner about its share of the items, and returns those that the informed owners do not lack. */
     private <T> CompletableFuture<List<T>> confirmed(
             Ownership settled,
             List<T> items,
             Function<T, ChunkId> chunkOf,
             BiFunction<DigestClient, List<T>, CompletableFuture<Lacking>> question) {
         Function<T, List<NodeId>> owners = item -> RepairContext.owners(settled.current(), chunkOf.apply(item));
-        Map<NodeId, List<T>> shares = new TreeMap<>();
-        items.forEach(item -> owners.apply(item).stream()
-                .filter(node.rpc()::reachable)
-                .forEach(owner -> shares.computeIfAbsent(owner, first -> new ArrayList<>())
-                        .add(item)));
+        ListMultimap<NodeId, T> shares = RepairContext.byNode(items, owners);
         return loop.elapsed(Duration.ofNanos(Math.max(0, hashedUntilNanos - loop.nanoTime())))
-                .thenCompose(rested -> ask(settled.stage(), shares, question))
-                .thenApply(answers -> items.stream()
-                        .filter(item -> agree(owners.apply(item), owner -> {
-                            Lacking answer = answers.get(owner);
-                            return answer != null && !answer.chunks().contains(chunkOf.apply(item));
-                        }))
-                        .toList());
+                .thenCompose(rested -> loop.onLoop(node.askEach(shares.keySet(), owner -> {
+                    DigestClient client = new DigestClient(node.rpc(), owner, settled.stage());
+                    return question.apply(client, shares.get(owner)).thenApply(client::requireInformed);
+                })))
+                .thenApply(answers -> {
+                    if (!node.isIn(settled.stage())) {
+                        throw new ComparisonStoppedException("stage " + settled.stage() + " has ended");
+                    }
+                    restAfter(answers.values());
+                    return items.stream()
+                            .filter(item ->
+                                    agree(owners.apply(item), owner -> has(answers.get(owner), chunkOf.apply(item))))
+                            .toList();
+                });
     }
 
-    /** Returns the answers of the owners that are informed. */
-    private <T> CompletableFuture<Map<NodeId, Lacking>> ask(
-            long stage, Map<NodeId, T> shares, BiFunction<DigestClient, T, CompletableFuture<Lacking>> question) {
-        Map<NodeId, Lacking> answers = new ConcurrentHashMap<>();
-        List<CompletableFuture<?>> asked = new ArrayList<>();
-        shares.forEach((owner, share) -> {
-            DigestClient client = new DigestClient(node.rpc(), owner, stage);
-            asked.add(question.apply(client, share).thenAccept(answer -> {
-                if (client.wasInformed()) {
-                    answers.put(owner, answer);
-                }
-            }));
-        });
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-                .handleAsync(
-                        (all, someAreSilent) -> {
-                            if (!node.isIn(stage)) {
-                                throw new ComparisonStoppedException("stage " + stage + " has ended");
-                            }
-                            long bytes = answers.values().stream()
-                                    .mapToLong(Lacking::hashedBytes)
-                                    .sum();
-                            hashedUntilNanos = loop.nanoTime() + (long) (bytes * 1e9 / bytesPerSecond.getAsLong());
-                            return answers;
-                        },
-                        loop::execute);
+    private static boolean has(@Nullable Lacking answer, ChunkId chunk) {
+        return answer != null && !answer.chunks().contains(chunk);
+    }
+
+    private void restAfter(Collection<Lacking> answers) {
+        long bytes = answers.stream().mapToLong(Lacking::hashedBytes).sum();
+        hashedUntilNanos =
+                loop.nanoTime() + (long) (bytes * 1e9 / node.bandwidth().bytesPerSecond());
     }
 }

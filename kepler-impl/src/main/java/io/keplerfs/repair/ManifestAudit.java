@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,38 +43,31 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     private final RepairContext node;
 
     private final VersionChunks versionChunks;
-    private final RetentionTimes retention;
-    private final LongSupplier queued;
     private final AuditRpc rpc;
-    private final OldReferenceCheck oldReferences;
 
-    /** @param queued number of tasks in the replication queue */
-    public ManifestAudit(
-            RepairContext node,
-            VersionChunks versionChunks,
-            UploadNeedCheck needCheck,
-            RetentionTimes retention,
-            LongSupplier queued) {
-        super(RepairJob.AUDIT, node.loop(), node.store(), retention.audit(), retention.checkEvery());
+    public ManifestAudit(RepairContext node, VersionChunks versionChunks) {
+        super(
+                RepairJob.AUDIT,
+                node.loop(),
+                node.store(),
+                node.retention().audit(),
+                node.retention().checkEvery());
         this.node = node;
         this.versionChunks = versionChunks;
-        this.retention = retention;
-        this.queued = queued;
-        this.oldReferences = new OldReferenceCheck(node, needCheck, retention);
-        this.rpc = new AuditRpc(node.rpc(), store);
+        this.rpc = new AuditRpc(node);
         rpc.serve();
     }
 
     @Override
     public void start() {
         super.start();
-        oldReferences.start();
+        new OldReferenceCheck(node).start();
     }
 
     @Override
     CompletableFuture<Duration> step(Round round) {
         View view = node.settledView().orElse(null);
-        if (view == null || queued.getAsLong() > LONG_QUEUE) {
+        if (view == null || node.queue().waiting() > LONG_QUEUE) {
             return CompletableFuture.completedFuture(WAIT);
         }
         RegisterKey cursor = round.cursor;
@@ -90,7 +82,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
             List<VersionChunks.Version> versions, @Nullable RegisterKey last) {}
 
     private Batch nextBatch(List<RegisterRow> rows, View view, long week) {
-        long youngest = loop.time().millis() - retention.unreferenced().toMillis();
+        long youngest = loop.time().millis() - node.retention().unreferenced().toMillis();
         List<VersionChunks.Version> versions = new ArrayList<>();
         for (RegisterRow row : rows) {
             if (row.live() && isOwnTurn(row.key(), view, week)) {

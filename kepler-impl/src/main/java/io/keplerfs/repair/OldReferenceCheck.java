@@ -1,5 +1,6 @@
 package io.keplerfs.repair;
 
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.replication.UploadReferences;
 import io.keplerfs.spi.Pin;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * a release. A reference is dropped only after the register has ruled the upload out for good ({@link UploadNeedCheck}).
  */
 final class OldReferenceCheck {
-    /** Uploads checked at a time. A dead one takes three rounds with the owners of its register, and a listing of conflicts. */
+    /** Uploads checked at a time. A dead one takes three rounds with the owners of its register, and a read of its conflict. */
     private static final int BATCH = 32;
 
     /** Between two batches while more references are due. */
@@ -43,64 +44,49 @@ final class OldReferenceCheck {
     private final RepairContext node;
     private final Loop loop;
     private final Store store;
-    private final UploadNeedCheck needCheck;
     private final RetentionTimes retention;
     private final Map<VersionId, Long> postponedUntilNanos = new HashMap<>();
     private List<Pin> lastBatch = List.of();
 
-    OldReferenceCheck(RepairContext node, UploadNeedCheck needCheck, RetentionTimes retention) {
+    OldReferenceCheck(RepairContext node) {
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
-        this.needCheck = needCheck;
-        this.retention = retention;
+        this.retention = node.retention();
     }
 
     /** Call once, on the loop. */
     void start() {
-        pass();
-        removeDropped();
+        node.repeat("checking old references", () -> pass().thenApply(goOn -> goOn ? PAUSE : retention.checkEvery()));
+        node.repeat("forgetting dropped references", this::removeDropped);
     }
 
-    private void pass() {
+    private CompletableFuture<Boolean> pass() {
         if (node.views().ownership().isEmpty()) {
-            loop.schedule(retention.checkEvery(), this::pass);
-            return;
+            return CompletableFuture.completedFuture(false);
         }
         long now = loop.time().millis();
         postponedUntilNanos.values().removeIf(until -> until - loop.nanoTime() <= 0);
         Set<VersionId> postponed = new HashSet<>(postponedUntilNanos.keySet());
-        CompletableFuture<Boolean> progress =
-                store.read(tables -> due(tables, now, postponed)).thenComposeAsync(this::checkAll, loop::execute);
-        loop.when(
-                progress,
-                (goOn, failure) ->
-                        loop.schedule(Boolean.TRUE.equals(goOn) ? PAUSE : retention.checkEvery(), this::pass));
+        return store.read(tables -> due(tables, now, postponed)).thenComposeAsync(this::checkAll, loop::execute);
     }
 
     /** Completes with whether the next batch should follow soon. The same uploads again mean that the last one changed nothing. */
     private CompletableFuture<Boolean> checkAll(List<Pin> pins) {
         boolean isNew = Collections.disjoint(pins, lastBatch);
         lastBatch = pins;
-        return pins.stream()
-                .map(this::check)
-                .reduce(
-                        CompletableFuture.completedFuture(false),
-                        (one, other) -> one.thenCombine(other, Boolean::logicalOr))
-                .thenApply(anyDecided -> anyDecided && isNew);
+        List<CompletableFuture<Boolean>> decided =
+                pins.stream().map(this::check).toList();
+        return Futures.all(decided, each -> each)
+                .thenApply(all -> isNew && decided.stream().anyMatch(CompletableFuture::join));
     }
 
     /** Forgets references that were dropped so long ago that no late pin can come. Other writes get at least half of the time. */
-    private void removeDropped() {
+    private CompletableFuture<Duration> removeDropped() {
         long began = loop.nanoTime();
         long until = loop.time().millis() - retention.droppedUpload().toMillis();
-        loop.when(
-                store.write(tables -> tables.removeDroppedReferences(until, REMOVED_TOGETHER)), (removed, failure) -> {
-                    boolean more = removed != null && removed == REMOVED_TOGETHER;
-                    loop.schedule(
-                            more ? Duration.ofNanos(loop.nanoTime() - began) : retention.checkEvery(),
-                            this::removeDropped);
-                });
+        return store.write(tables -> tables.removeDroppedReferences(until, REMOVED_TOGETHER) == REMOVED_TOGETHER)
+                .thenApply(more -> more ? Duration.ofNanos(loop.nanoTime() - began) : retention.checkEvery());
     }
 
     private List<Pin> due(Store.Snapshot tables, long now, Set<VersionId> postponed) {
@@ -116,14 +102,14 @@ final class OldReferenceCheck {
 
     /** Completes with whether the upload is decided. Never fails. */
     private CompletableFuture<Boolean> check(Pin pin) {
-        CompletableFuture<Boolean> done = new CompletableFuture<>();
-        loop.when(needCheck.judge(pin).thenCompose(verdict -> apply(verdict, pin)), (decided, failure) -> {
+        CompletableFuture<Boolean> judged =
+                node.needCheck().get().judge(pin).thenCompose(verdict -> apply(verdict, pin));
+        return loop.onLoop(judged).handle((decided, failure) -> {
             if (!Boolean.TRUE.equals(decided) && postponedUntilNanos.size() < MAX_POSTPONED) {
                 postponedUntilNanos.put(pin.upload(), loop.nanoTime() + POSTPONE.toNanos());
             }
-            done.complete(Boolean.TRUE.equals(decided));
+            return Boolean.TRUE.equals(decided);
         });
-        return done;
     }
 
     /** Returns whether the upload is decided. */

@@ -1,16 +1,14 @@
 package io.keplerfs.repair;
 
-import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.spi.Lane;
-import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.View;
 import io.keplerfs.view.ViewMember;
-import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,33 +30,20 @@ public final class RedundancyCheck {
 
     private static final String FULL = "has a full disk";
 
-    /**
-     * Why no node may be stopped.
-     *
-     * @param first whether it also causes others, so they end with it: all nodes compare with a silent one, and owe copies to a
-     *     full one, until it is back
-     */
-    private record Obstacle(String reason, boolean first) {}
+    /** What a member answers. */
+    private record Answer(long epoch, String work) {}
 
     private final RepairContext node;
-    private final ReplicationQueue queue;
     private final AntiEntropy antiEntropy;
     private volatile boolean stopping;
 
-    public RedundancyCheck(RepairContext node, ReplicationQueue queue, AntiEntropy antiEntropy) {
+    public RedundancyCheck(RepairContext node, AntiEntropy antiEntropy) {
         this.node = node;
-        this.queue = queue;
         this.antiEntropy = antiEntropy;
-        node.rpc().serve(MessageKind.REDUNDANCY, (from, head, body, responder) -> {
+        node.rpc().answer(MessageKind.REDUNDANCY, (from, head, body) -> {
             long epoch = node.settledView().map(View::epoch).orElse(0L);
-            unfinished(epoch).whenComplete((work, failure) -> {
-                if (failure != null) {
-                    responder.fail("cannot read the replication queue: " + failure.getMessage());
-                } else {
-                    responder.respond(
-                            Message.of(new WireWriter().int64(epoch).text(work).toBuffer()));
-                }
-            });
+            return unfinished(epoch)
+                    .thenApply(work -> new WireWriter().int64(epoch).text(work).toMessage());
         });
     }
 
@@ -85,7 +70,7 @@ public final class RedundancyCheck {
         return node.store()
                 .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0)
                 .thenCombine(
-                        queue.owes(),
+                        node.queue().owes(),
                         (lacks, owes) -> lacks
                                 ? "fetches chunks that it lacks"
                                 : owes ? "has files that another node lacks" : "");
@@ -106,44 +91,30 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture(
                     Optional.of(owners + " of " + view.replication() + " nodes own data"));
         }
-        List<CompletableFuture<Optional<Obstacle>>> answers =
-                view.members().stream().map(member -> ask(member, view)).toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> worst(answers.stream()
-                        .map(CompletableFuture::join)
-                        .flatMap(Optional::stream)
-                        .toList()));
+        return node.askEach(view.ids(), this::ask).thenApply(answers -> obstacle(view, answers));
     }
 
-    /** Every member that needs an operator is named, and otherwise one that is still busy. */
-    private static Optional<String> worst(List<Obstacle> obstacles) {
-        return obstacles.stream()
-                .filter(Obstacle::first)
-                .map(Obstacle::reason)
-                .reduce((one, other) -> one + "; " + other)
-                .or(() -> obstacles.stream().map(Obstacle::reason).findFirst());
-    }
-
-    private CompletableFuture<Optional<Obstacle>> ask(ViewMember member, View view) {
-        NodeId id = member.id();
-        Optional<Obstacle> silence = Optional.of(new Obstacle("no answer from " + member.label(), true));
-        if (!node.rpc().reachable(id)) {
-            return CompletableFuture.completedFuture(silence);
-        }
-        Message request =
-                Message.of(new WireWriter().u8(MessageKind.REDUNDANCY.code()).toBuffer());
+    private CompletableFuture<Answer> ask(NodeId member) {
         return node.rpc()
-                .call(id, Lane.CONTROL, request, TIMEOUT)
-                .thenApply(answer -> {
-                    WireReader in = new WireReader(answer.head());
-                    boolean sameView = in.int64() == view.epoch();
-                    String work = in.text();
-                    if (sameView && work.isEmpty()) {
-                        return Optional.<Obstacle>empty();
-                    }
-                    String reason = member.label() + " " + (sameView ? work : "has not settled " + view);
-                    return Optional.of(new Obstacle(reason, work.equals(FULL)));
-                })
-                .exceptionally(silent -> silence);
+                .ask(member, MessageKind.REDUNDANCY.request(), TIMEOUT, in -> new Answer(in.int64(), in.text()));
+    }
+
+    /**
+     * Names every member that needs an operator, and otherwise one that is still busy. The first keep the others busy: all nodes
+     * compare with a silent one, and owe copies to a full one, until it is back.
+     */
+    private static Optional<String> obstacle(View view, Map<NodeId, Answer> answers) {
+        List<String> stuck = new ArrayList<>();
+        List<String> busy = new ArrayList<>();
+        for (ViewMember member : view.members()) {
+            Answer answer = answers.get(member.id());
+            if (answer == null) {
+                stuck.add("no answer from " + member.label());
+            } else if (answer.epoch() != view.epoch() || !answer.work().isEmpty()) {
+                String work = answer.epoch() == view.epoch() ? answer.work() : "has not settled " + view;
+                (answer.work().equals(FULL) ? stuck : busy).add(member.label() + " " + work);
+            }
+        }
+        return stuck.isEmpty() ? busy.stream().findFirst() : Optional.of(String.join("; ", stuck));
     }
 }

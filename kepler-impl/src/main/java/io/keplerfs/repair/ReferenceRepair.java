@@ -1,5 +1,6 @@
 package io.keplerfs.repair;
 
+import io.keplerfs.loop.Futures;
 import io.keplerfs.repair.DigestMessages.Lacking;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.repair.RegisterRepair.ImportResult;
@@ -16,7 +17,6 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,14 +35,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reference is copied unless this node has released its upload. A node that was away for long may bring references that this
  * one has released and forgotten. So the register is asked about old ones.
+ *
+ * @param gained the priority of a chunk that this node has just come to own, else empty
+ * @param maxQueued most copies that this node queues for itself
  */
-final class ReferenceRepair {
-    private final RepairContext node;
-    private final Supplier<UploadNeedCheck> needCheck;
-    private final long rememberedMillis;
-    private final Function<ChunkId, Optional<Priority>> gained;
-    private final long maxQueued;
-
+record ReferenceRepair(RepairContext node, Function<ChunkId, Optional<Priority>> gained, long maxQueued) {
     /**
      * What became of some references.
      *
@@ -51,24 +47,6 @@ final class ReferenceRepair {
      * @param lacking chunks whose bytes the other node has and this one still needs
      */
     record Imported(ImportResult counts, List<ChunkId> lacking) {}
-
-    /**
-     * @param remembered how long this node remembers that it has released an upload
-     * @param gained the priority of a chunk that this node has just come to own, else empty
-     * @param maxQueued most copies that this node queues for itself
-     */
-    ReferenceRepair(
-            RepairContext node,
-            Supplier<UploadNeedCheck> needCheck,
-            Duration remembered,
-            Function<ChunkId, Optional<Priority>> gained,
-            long maxQueued) {
-        this.node = node;
-        this.needCheck = needCheck;
-        this.rememberedMillis = remembered.toMillis();
-        this.gained = gained;
-        this.maxQueued = maxQueued;
-    }
 
     /** Reads this node's next references in these cells for another node. Fewer than a full page are the last ones. */
     List<ReferenceEntry> page(Store.Snapshot tables, List<DigestCell> ascending, @Nullable Reference cursor) {
@@ -81,8 +59,9 @@ final class ReferenceRepair {
             }
         }
         // No register knows the pending writes of this node, so their references never count as old.
-        Predicate<VersionId> pending = needCheck.get().neededHere(tables);
-        long oldMillis = node.loop().time().millis() - rememberedMillis;
+        Predicate<VersionId> pending = node.needCheck().get().neededHere(tables);
+        long oldMillis =
+                node.loop().time().millis() - node.retention().droppedUpload().toMillis();
         return page.stream()
                 .map(reference -> new ReferenceEntry(
                         reference,
@@ -106,9 +85,8 @@ final class ReferenceRepair {
         return node.store()
                 .read(tables ->
                         new Before(doubtful(tables, theirs), tables.copiesQueued(Set.of(node.self()), maxQueued)))
-                .thenCompose(before -> CompletableFuture.allOf(before.doubtful().stream()
-                                .map(pin -> judge(from, pin).thenAccept(verdict -> verdicts.put(pin, verdict)))
-                                .toArray(CompletableFuture[]::new))
+                .thenCompose(before -> Futures.all(
+                                before.doubtful(), pin -> judge(from, pin).thenAccept(is -> verdicts.put(pin, is)))
                         .thenCompose(judged ->
                                 node.store().write(tables -> store(tables, theirs, verdicts, before.queued()))));
     }
@@ -130,7 +108,7 @@ final class ReferenceRepair {
 
     /** Asks the register about an old upload. If no version needs it, the node that still has its references releases them. */
     private CompletableFuture<Verdict> judge(NodeId holder, Pin pin) {
-        return needCheck
+        return node.needCheck()
                 .get()
                 .judge(pin)
                 .thenCompose(verdict -> verdict == Verdict.NOT_NEEDED
@@ -170,15 +148,10 @@ final class ReferenceRepair {
         Optional<Priority> moves = gained.apply(chunk.id());
         Priority priority = moves.orElse(Priority.UNDER_REPLICATED);
         QueueRow move = node.handoff().move(chunk, node.self(), priority);
-        List<QueueRow> tasks =
-                moves.isPresent()
-                        ? List.of(move)
-                        : tables.references(chunk.id(), 1).stream()
-                                .flatMap(first -> node
-                                        .handoff()
-                                        .hints(chunk, first.pin(), List.of(node.self()), priority, "anti-entropy")
-                                        .stream())
-                                .toList();
+        List<Reference> first = moves.isPresent() ? List.of() : tables.references(chunk.id(), 1);
+        List<QueueRow> tasks = first.isEmpty()
+                ? List.of(move)
+                : node.handoff().hints(chunk, first.get(0).pin(), List.of(node.self()), priority, "anti-entropy");
         if (tables.hasTask(move) || tasks.stream().allMatch(tables::hasTask)) {
             return true;
         }
@@ -200,29 +173,26 @@ final class ReferenceRepair {
      * @param hash whether to hash even copies that were hashed in the last {@link Store#TRUSTED_FOR}
      */
     CompletableFuture<Lacking> verify(List<ChunkRef> chunks, boolean hash) {
-        List<ChunkId> lacking = new ArrayList<>();
         return node.store()
-                .read(tables -> chunks.stream()
-                        .filter(chunk ->
-                                tables.references(chunk.id(), 1).stream().anyMatch(Reference::isLive))
-                        .toList())
-                .thenCompose(needed -> node.loop()
-                        .forEach(
-                                needed,
-                                chunk -> isWhole(chunk.id(), hash).thenCompose(whole -> {
-                                    if (whole) {
-                                        return CompletableFuture.completedFuture(true);
-                                    }
-                                    lacking.add(chunk.id());
-                                    return node.store().write(tables -> queueCopy(tables, chunk, 0));
-                                }))
-                        .thenApply(done -> new Lacking(
-                                lacking,
-                                hash
-                                        ? needed.stream()
-                                                .mapToLong(ChunkRef::sizeBytes)
-                                                .sum()
-                                        : 0)));
+                .read(tables ->
+                        chunks.stream().filter(chunk -> isNeeded(tables, chunk)).toList())
+                .thenCompose(needed -> verifyEach(needed, hash));
+    }
+
+    private static boolean isNeeded(Store.Snapshot tables, ChunkRef chunk) {
+        return tables.references(chunk.id(), 1).stream().anyMatch(Reference::isLive);
+    }
+
+    private CompletableFuture<Lacking> verifyEach(List<ChunkRef> needed, boolean hash) {
+        List<ChunkId> lacking = new ArrayList<>();
+        long hashed = hash ? needed.stream().mapToLong(ChunkRef::sizeBytes).sum() : 0;
+        Function<ChunkRef, CompletableFuture<?>> check = chunk -> isWhole(chunk.id(), hash)
+                .thenCompose(whole -> whole
+                        ? CompletableFuture.completedFuture(true)
+                        : node.store()
+                                .write(tables -> queueCopy(tables, chunk, 0))
+                                .thenApply(queued -> lacking.add(chunk.id())));
+        return node.loop().forEach(needed, check).thenApply(done -> new Lacking(lacking, hashed));
     }
 
     private CompletableFuture<Boolean> isWhole(ChunkId chunk, boolean hash) {

@@ -1,7 +1,12 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.LinkedListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
+import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -10,11 +15,19 @@ import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
 import io.keplerfs.view.ViewMember;
 import io.keplerfs.view.Views;
+import java.time.Duration;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Groups the parts of a node that its repair jobs share.
@@ -24,8 +37,21 @@ import java.util.Optional;
  * @param store this node's disk
  * @param views which nodes own which chunks
  * @param handoff queues hints for owners that lack a chunk
+ * @param bandwidth the limit for repair traffic, which an operator can change
+ * @param needCheck exists before any message arrives
  */
-public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkHandoff handoff) {
+public record RepairContext(
+        Loop loop,
+        Rpc rpc,
+        Store store,
+        Views views,
+        ChunkHandoff handoff,
+        ReplicationQueue queue,
+        Bandwidth bandwidth,
+        RetentionTimes retention,
+        Supplier<UploadNeedCheck> needCheck) {
+    private static final Logger log = LoggerFactory.getLogger(RepairContext.class);
+
     NodeId self() {
         return rpc.self();
     }
@@ -53,6 +79,10 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
         return owned;
     }
 
+    boolean owns(View view, ChunkId chunk) {
+        return owners(view, chunk).contains(self());
+    }
+
     boolean isDraining(View view) {
         return view.member(self()).filter(ViewMember::draining).isPresent();
     }
@@ -60,5 +90,31 @@ public record RepairContext(Loop loop, Rpc rpc, Store store, Views views, ChunkH
     /** Whether this stage is still the current one. */
     boolean isIn(long stage) {
         return views.ownership().filter(now -> now.stage() == stage).isPresent();
+    }
+
+    /** Asks those of the nodes that can be reached, all at once. Completes with the answers that came, and never fails. */
+    <T> CompletableFuture<Map<NodeId, T>> askEach(
+            Collection<NodeId> nodes, Function<NodeId, CompletableFuture<T>> question) {
+        Map<NodeId, T> answers = new ConcurrentSkipListMap<>();
+        List<NodeId> asked = nodes.stream().filter(rpc::reachable).toList();
+        return Futures.all(asked, node -> question.apply(node).thenAccept(answer -> answers.put(node, answer)))
+                .handle((all, someAreSilent) -> answers);
+    }
+
+    /** Sorts each item to its nodes. */
+    static <T> ListMultimap<NodeId, T> byNode(List<T> items, Function<T, List<NodeId>> nodes) {
+        ListMultimap<NodeId, T> shares = LinkedListMultimap.create();
+        items.forEach(item -> nodes.apply(item).forEach(node -> shares.put(node, item)));
+        return shares;
+    }
+
+    /** Runs a step on the loop again and again. It completes with the pause before the next one. */
+    void repeat(String what, Supplier<CompletableFuture<Duration>> step) {
+        loop.when(step.get(), (pause, failure) -> {
+            if (failure != null) {
+                log.debug("{} failed and will be retried: {}", what, failure.toString());
+            }
+            loop.schedule(pause == null ? retention.checkEvery() : pause, () -> repeat(what, step));
+        });
     }
 }

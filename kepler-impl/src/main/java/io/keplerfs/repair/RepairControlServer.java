@@ -4,9 +4,7 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.KeplerEvent.RepairProgress;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.loop.Loop;
-import io.keplerfs.repair.RepairControlMessages.Request;
-import io.keplerfs.replication.Bandwidth;
-import io.keplerfs.replication.ReplicationQueue;
+import io.keplerfs.repair.RepairControlMessages.Command;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Message;
@@ -49,9 +47,6 @@ public final class RepairControlServer {
 
     private final RepairContext node;
     private final Loop loop;
-    private final Store store;
-    private final ReplicationQueue queue;
-    private final Bandwidth bandwidth;
     private final List<PausableJob> jobs;
     private final Consumer<KeplerEvent> listeners;
     private final Map<RepairJob, Reported> reported = new HashMap<>();
@@ -94,24 +89,19 @@ public final class RepairControlServer {
      * @param jobs jobs that operators can watch and control
      * @param listeners receive an event when a job begins, makes progress or ends
      */
-    public RepairControlServer(
-            RepairContext node,
-            ReplicationQueue queue,
-            Bandwidth bandwidth,
-            List<PausableJob> jobs,
-            Consumer<KeplerEvent> listeners) {
+    public RepairControlServer(RepairContext node, List<PausableJob> jobs, Consumer<KeplerEvent> listeners) {
         this.node = node;
         this.loop = node.loop();
-        this.store = node.store();
-        this.queue = queue;
-        this.bandwidth = bandwidth;
         this.jobs = jobs;
         this.listeners = listeners;
 
-        this.latest = new RepairStatus(node.self(), "", List.of(), List.of(), 0, bandwidth.bytesPerSecond(), 0, 0);
+        this.latest = new RepairStatus(
+                node.self(), "", List.of(), List.of(), 0, node.bandwidth().bytesPerSecond(), 0, 0);
         node.rpc().serve(MessageKind.REPAIR, (from, head, body, responder) -> {
-            Request request = RepairControlMessages.readRequest(head);
-            loop.execute(() -> responder.respond(follow(request)));
+            Command command = head.constant(Command.class);
+            String job = head.text();
+            long limit = head.int64();
+            loop.execute(() -> responder.respond(follow(command, job, limit)));
         });
     }
 
@@ -128,14 +118,14 @@ public final class RepairControlServer {
     }
 
     private RepairStatus status() {
-        List<Backlog> backlog = queue.backlog();
+        List<Backlog> backlog = node.queue().backlog();
         return new RepairStatus(
                 node.self(),
                 "",
                 jobs.stream().map(PausableJob::progress).toList(),
                 backlog,
                 Math.max(Backlog.shortChunks(backlog), chunksOfSilentOwners()),
-                bandwidth.bytesPerSecond(),
+                node.bandwidth().bytesPerSecond(),
                 space.trashBytes(),
                 space.unreferencedBytes());
     }
@@ -157,34 +147,37 @@ public final class RepairControlServer {
                 || sharedWith.epoch() != view.get().epoch()) {
             sharedWith = SharedPartitions.count(view.get(), node.self(), silent);
         }
-        return sharedWith.of(store.usage().chunks());
+        return sharedWith.of(node.store().usage().chunks());
     }
 
     private void readSpace() {
         long began = loop.nanoTime();
-        loop.when(store.read(Store.Snapshot::space), (read, failure) -> {
+        loop.when(node.store().read(Store.Snapshot::space), (read, failure) -> {
             space = read == null ? space : read;
             // However much garbage there is, its sum gets a hundredth of the time.
             loop.schedule(Duration.ofNanos(Math.max(SPACE_NANOS, 100 * (loop.nanoTime() - began))), this::readSpace);
         });
     }
 
-    private Message follow(Request request) {
+    private Message follow(Command command, String job, long limit) {
         try {
-            switch (request.command()) {
+            switch (command) {
                 case STATUS -> {}
-                case THROTTLE -> bandwidth.throttle(request.bytesPerSecond());
-                case START -> jobNamed(request.job()).startNow();
-                case PAUSE -> jobNamed(request.job()).pause();
-                case RESUME -> jobNamed(request.job()).resume();
+                case THROTTLE -> node.bandwidth().throttle(limit);
+                case START -> jobNamed(job).startNow();
+                case PAUSE -> jobNamed(job).pause();
+                case RESUME -> jobNamed(job).resume();
             }
         } catch (IllegalArgumentException refused) {
             return RepairControlMessages.refused(String.valueOf(refused.getMessage()));
         }
-        switch (request.command()) {
+        switch (command) {
             case STATUS -> {}
-            case THROTTLE -> log.info("operator set the copy limit to {} bytes per second", bandwidth.bytesPerSecond());
-            default -> log.info("{}: operator sent {}", request.job(), request.command());
+            case THROTTLE ->
+                log.info(
+                        "operator set the copy limit to {} bytes per second",
+                        node.bandwidth().bytesPerSecond());
+            default -> log.info("{}: operator sent {}", job, command);
         }
         return RepairControlMessages.write(status());
     }
@@ -244,7 +237,11 @@ public final class RepairControlServer {
         gauge(measures, "bandwidth_bytes_per_second", "limit for copies", now.bandwidthBytesPerSecond());
         gauge(measures, "trash_bytes", "chunks in the trash", now.trashBytes());
         gauge(measures, "unreferenced_bytes", "chunks without a reference", now.unreferencedBytes());
-        gauge(measures, "damaged_rows", "calls that failed because of a damaged row", store.damagedRows());
+        gauge(
+                measures,
+                "damaged_rows",
+                "calls that failed because of a damaged row",
+                node.store().damagedRows());
         jobs(measures, now, "kepler_repair_running", "1 while running", job -> isIn(job, JobProgress.State.RUNNING));
         jobs(measures, now, "kepler_repair_paused", "1 while paused", job -> isIn(job, JobProgress.State.PAUSED));
         jobs(measures, now, "kepler_repair_left", "units left in this round", job -> job.total() - job.done());

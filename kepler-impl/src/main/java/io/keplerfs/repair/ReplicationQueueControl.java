@@ -21,14 +21,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicationQueueControl implements PausableJob {
     private static final Duration MEASURE_EVERY = Duration.ofSeconds(1);
+    private static final Duration RATE_WINDOW = Duration.ofSeconds(30);
 
     private final Loop loop;
     private final ReplicationQueue queue;
-    private final Throughput throughput = new Throughput();
+    private final Deque<Sample> samples = new ArrayDeque<>();
     private boolean inRound;
     private long copiesBefore;
     private long bytesBefore;
     private @Nullable Instant lastFinished;
+
+    /** The bytes copied since the start of the node. */
+    private record Sample(long nanos, long bytes) {}
 
     public ReplicationQueueControl(Loop loop, ReplicationQueue queue) {
         this.loop = loop;
@@ -52,9 +56,10 @@ public final class ReplicationQueueControl implements PausableJob {
             lastFinished = Instant.ofEpochMilli(loop.wallMillis());
         }
         if (inRound && !queue.copiesPaused()) {
-            throughput.add(loop.nanoTime(), queue.bytesDone());
+            samples.add(new Sample(loop.nanoTime(), queue.bytesDone()));
+            samples.removeIf(sample -> loop.nanoTime() - sample.nanos > RATE_WINDOW.toNanos());
         } else {
-            throughput.reset();
+            samples.clear();
         }
     }
 
@@ -73,7 +78,7 @@ public final class ReplicationQueueControl implements PausableJob {
                 total,
                 doneBytes,
                 doneBytes + Backlog.bytes(backlog),
-                throughput.bytesPerSecond(),
+                bytesPerSecond(),
                 total,
                 Optional.ofNullable(lastFinished));
     }
@@ -94,34 +99,9 @@ public final class ReplicationQueueControl implements PausableJob {
         queue.resumeCopies();
     }
 
-    /** Measures the bytes per second of the last half minute, long enough to even out single chunks at a low limit. */
-    private static final class Throughput {
-        private static final long WINDOW_NANOS = Duration.ofSeconds(30).toNanos();
-
-        private final Deque<Sample> samples = new ArrayDeque<>();
-
-        private record Sample(long nanos, long bytes) {}
-
-        /** @param bytes total since the start of the node */
-        void add(long nowNanos, long bytes) {
-            samples.add(new Sample(nowNanos, bytes));
-            while (nowNanos - samples.getFirst().nanos() > WINDOW_NANOS) {
-                samples.removeFirst();
-            }
-        }
-
-        /** Forgets the samples from before a pause. */
-        void reset() {
-            samples.clear();
-        }
-
-        long bytesPerSecond() {
-            if (samples.size() < 2) {
-                return 0;
-            }
-            long nanos = samples.getLast().nanos() - samples.getFirst().nanos();
-            long bytes = samples.getLast().bytes() - samples.getFirst().bytes();
-            return nanos <= 0 ? 0 : (long) (bytes * 1e9 / nanos);
-        }
+    /** The rate of the last half minute, long enough to even out single chunks at a low limit. */
+    private long bytesPerSecond() {
+        long nanos = samples.isEmpty() ? 0 : samples.getLast().nanos - samples.getFirst().nanos;
+        return nanos <= 0 ? 0 : (long) ((samples.getLast().bytes - samples.getFirst().bytes) * 1e9 / nanos);
     }
 }

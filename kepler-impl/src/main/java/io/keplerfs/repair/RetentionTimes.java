@@ -1,5 +1,8 @@
 package io.keplerfs.repair;
 
+import static com.google.common.collect.Comparators.max;
+import static com.google.common.collect.Comparators.min;
+
 import java.time.Duration;
 
 /**
@@ -53,13 +56,5 @@ public record RetentionTimes(
     /** Time for which a node remembers that it has dropped an upload. An upload cannot last as long. */
     Duration droppedUpload() {
         return upload.multipliedBy(2);
-    }
-
-    private static Duration min(Duration a, Duration b) {
-        return a.compareTo(b) < 0 ? a : b;
-    }
-
-    private static Duration max(Duration a, Duration b) {
-        return a.compareTo(b) > 0 ? a : b;
     }
 }

@@ -56,9 +56,13 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
     /** How often in a row one chunk has waited for the queue. */
     private long queueWaits;
 
-    /** @param bytesPerSecond limit for repair traffic, which an operator can change */
-    public Scrub(RepairContext node, RetentionTimes retention, LongSupplier bytesPerSecond) {
-        this(node.loop(), node.store(), new CopyRecovery(node)::recover, retention.scrub(), bytesPerSecond);
+    public Scrub(RepairContext node) {
+        this(
+                node.loop(),
+                node.store(),
+                new CopyRecovery(node)::recover,
+                node.retention().scrub(),
+                node.bandwidth()::bytesPerSecond);
     }
 
     Scrub(

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>Within the day a client may retry a write of unknown outcome under the same id. After it, the owners forget such writes together
  * with the tombstone.
  */
-public final class TombstoneSweep {
+public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemovalRpc tombstones) {
     /** Time in which a write may be retried under the same id. */
     public static final Duration AGE = Duration.ofHours(24);
 
@@ -41,71 +41,49 @@ public final class TombstoneSweep {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(TombstoneSweep.class);
 
-    private final Loop loop;
-    private final Store store;
-    private final Views views;
-    private final TombstoneRemovalRpc tombstones;
-
-    public TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemovalRpc tombstones) {
-        this.loop = loop;
-        this.store = store;
-        this.views = views;
-        this.tombstones = tombstones;
-    }
-
     /** Schedules the first scan. Call once, on the loop. */
     public void start() {
         scanAfter(Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis())));
     }
 
     private void scanAfter(Duration delay) {
-        loop.schedule(
-                delay,
-                () -> scan().thenAccept(removed -> {
-                    if (removed > 0) {
-                        log.info("removed {} tombstones older than {} hours", removed, AGE.toHours());
-                    }
-                    scanAfter(PERIOD);
-                }));
+        loop.elapsed(delay).thenCompose(due -> scan()).thenAccept(removed -> {
+            if (removed > 0) {
+                log.info("removed {} tombstones older than {} hours", removed, AGE.toHours());
+            }
+            scanAfter(PERIOD);
+        });
     }
 
     /** Scans once, and completes with the number of tombstones removed. Never fails. Call it on the loop. */
     public CompletableFuture<Long> scan() {
         Scan scan = new Scan();
-        scan.readAfter(null);
-        return scan.done;
+        return Pages.forEach(loop, TombstoneRemovalRpc.MAX_BATCH, RegisterRow::key, scan::readAfter, scan::sweep)
+                .handle((done, endedEarly) -> scan.removed);
     }
 
     private final class Scan {
-        private final CompletableFuture<Long> done = new CompletableFuture<>();
+
         private final long untilMillis = loop.time().millis() - AGE.toMillis();
         private final long stage = views.ownership().map(Ownership::stage).orElse(0L);
         /** The shard at which the last batch ended, with the members that have anything of it. */
         private Map<RegisterKey, List<NodeId>> concerned = Map.of();
 
         private long removed;
+        private long batchBeganNanos;
 
-        void readAfter(@Nullable RegisterKey cursor) {
-            long began = loop.nanoTime();
-            loop.when(
-                    store.read(tables -> tables.tombstonesAfter(cursor, TombstoneRemovalRpc.MAX_BATCH)),
-                    (rows, failure) -> {
-                        Ownership now = views.ownership().orElse(null);
-                        if (rows == null
-                                || rows.isEmpty()
-                                || now == null
-                                || now.next().isPresent()
-                                || now.stage() != stage) {
-                            done.complete(removed);
-                            return;
-                        }
-                        RegisterKey last = rows.get(rows.size() - 1).key();
-                        // The pause grows with the time that the batch took, so a busy cluster keeps time for its
-                        // clients.
-                        remove(ripe(rows), now)
-                                .thenRun(() -> loop.schedule(
-                                        Duration.ofNanos((loop.nanoTime() - began) / 4), () -> readAfter(last)));
-                    });
+        CompletableFuture<List<RegisterRow>> readAfter(@Nullable RegisterKey cursor) {
+            batchBeganNanos = loop.nanoTime();
+            return store.read(tables -> tables.tombstonesAfter(cursor, TombstoneRemovalRpc.MAX_BATCH));
+        }
+
+        /** The pause grows with the time that the batch took, so a busy cluster keeps time for its clients. */
+        CompletableFuture<Void> sweep(List<RegisterRow> rows) {
+            Ownership settled = views.ownership()
+                    .filter(now -> now.next().isEmpty() && now.stage() == stage)
+                    .orElseThrow(() -> new IllegalStateException("ownership has moved"));
+            return remove(ripe(rows), settled)
+                    .thenCompose(done -> loop.elapsed(Duration.ofNanos((loop.nanoTime() - batchBeganNanos) / 4)));
         }
 
         private List<RegisterRow> ripe(List<RegisterRow> rows) {

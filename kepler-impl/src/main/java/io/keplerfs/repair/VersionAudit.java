@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Table;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.repair.AuditRpc.Holding;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
@@ -124,9 +125,9 @@ final class VersionAudit {
                     pin.bucket(),
                     pin.key());
         }
-        return CompletableFuture.allOf(gaps.rowKeySet().stream()
-                .map(chunk -> node.handoff().hint(chunk, pin, gaps.row(chunk).keySet(), "audit"))
-                .toArray(CompletableFuture[]::new));
+        return Futures.all(
+                gaps.rowKeySet(),
+                chunk -> node.handoff().hint(chunk, pin, gaps.row(chunk).keySet(), "audit"));
     }
 
     /** The chunks of which all these nodes say that they have no copy. A node that does not answer may have one. */

@@ -6,10 +6,12 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
+import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Sends requests to other nodes by message kind and registers the servers that answer them. A call to this node takes the same
@@ -41,6 +43,13 @@ public interface Rpc {
      * delivered if the address of the node is unknown.
      */
     CompletableFuture<Message> call(NodeId to, Lane lane, Message request, Duration timeout);
+
+    /** Calls a node on the control lane, and reads the head of its answer. */
+    default <T> CompletableFuture<T> ask(
+            NodeId to, WireWriter request, Duration timeout, Function<WireReader, T> answer) {
+        return call(to, Lane.CONTROL, request.toMessage(), timeout)
+                .thenApply(message -> answer.apply(new WireReader(message.head())));
+    }
 
     /**
      * Returns whether a call to the node can succeed now: its address is known, it is not considered dead, and {@link

@@ -120,12 +120,21 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return IntStream.range(0, current.ring().partitions());
     }
 
+    /** The first partition of each range that has registers to move. The others of the range have the same old and new owners. */
+    IntStream changedRanges() {
+        Ring before = current.ring();
+        Ring after = readers().ring();
+        return IntStream.iterate(
+                        0, at -> at < before.partitions(), at -> Math.min(before.rangeEnd(at), after.rangeEnd(at)))
+                .filter(this::changes);
+    }
+
     /** Finds a member in the newest view, or else in the current one. */
     public Optional<ViewMember> member(NodeId node) {
         return newest().member(node).or(() -> current.member(node));
     }
 
-    boolean owns(NodeId node, int partition) {
+    public boolean owns(NodeId node, int partition) {
         return current.ring().owners(partition).contains(node)
                 || (next.isPresent() && next.get().ring().owners(partition).contains(node));
     }
@@ -161,7 +170,7 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
 
     /** Whether the new owners of every partition have its registers. */
     boolean isSynced() {
-        return partitions().allMatch(partition -> !changes(partition) || isSynced(partition));
+        return changedRanges().allMatch(this::isSynced);
     }
 
     /** Whether a majority of the new owners of this partition has all that a majority of the old ones had. */
@@ -200,14 +209,10 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
 
     void write(WireWriter out) {
         current.write(out);
-        out.bool(next.isPresent());
-        next.ifPresent(view -> view.write(out));
-        out.list(syncedInOrder(), WireWriter::node);
+        out.optional(next, (writer, view) -> view.write(writer)).list(syncedInOrder(), WireWriter::node);
     }
 
     static Ownership read(WireReader in) {
-        View current = View.read(in);
-        Optional<View> next = in.bool() ? Optional.of(View.read(in)) : Optional.empty();
-        return new Ownership(current, next, Set.copyOf(in.list(WireReader::node)));
+        return new Ownership(View.read(in), in.optional(View::read), Set.copyOf(in.list(WireReader::node)));
     }
 }

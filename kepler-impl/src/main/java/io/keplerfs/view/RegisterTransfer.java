@@ -5,17 +5,14 @@ import io.keplerfs.register.Acceptor;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
-import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -53,7 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class RegisterTransfer {
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY = Duration.ofMillis(500);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
+
     /** After this time without a page, a node no longer counts on the others. They may be stuck or lost for good. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     /** By then anti-entropy has brought the registers to all new owners, and no rebuild misses the copy of a former one. */
@@ -67,7 +64,7 @@ public final class RegisterTransfer {
     private final Views views;
 
     private long stage;
-    /** The partitions that change in this stage and that this node will own. */
+    /** One partition of each range that changes in this stage and that this node will own. */
     private int[] partitions = {};
 
     private final Set<NodeId> merged = new HashSet<>();
@@ -83,7 +80,7 @@ public final class RegisterTransfer {
         this.rpc = rpc;
         this.store = store;
         this.views = views;
-        rpc.serve(MessageKind.SYNC_PULL, this::answerPull);
+        rpc.answer(MessageKind.SYNC_PULL, (from, head, body) -> answerPull(from, head));
         views.onEnd(this::onOwnership);
     }
 
@@ -102,7 +99,7 @@ public final class RegisterTransfer {
         cursors.clear();
         if (ownership.next().isPresent()) {
             partitions = ownership
-                    .partitions()
+                    .changedRanges()
                     .filter(partition -> movesTo(rpc.self(), ownership, partition))
                     .toArray();
             merged.add(rpc.self());
@@ -196,12 +193,9 @@ public final class RegisterTransfer {
     }
 
     private void pull(NodeId old, long forStage) {
-        WireWriter request = new WireWriter().u8(MessageKind.SYNC_PULL.code()).int64(forStage);
-        writeCursor(request, Optional.ofNullable(cursors.get(old)));
-        CompletableFuture<Optional<ShardPage>> answer = rpc.call(
-                        old, Lane.CONTROL, Message.of(request.toBuffer()), PULL_TIMEOUT)
-                .thenApply(message -> readPage(new WireReader(message.head())));
-        loop.when(answer, (page, failure) -> {
+        WireWriter request = MessageKind.SYNC_PULL.request().int64(forStage);
+        request.optional(Optional.ofNullable(cursors.get(old)), WireWriter::register);
+        loop.when(rpc.ask(old, request, PULL_TIMEOUT, RegisterTransfer::readPage), (page, failure) -> {
             if (forStage != stage) {
                 return;
             }
@@ -250,41 +244,27 @@ public final class RegisterTransfer {
         return true;
     }
 
-    private void answerPull(NodeId from, WireReader head, ByteBuffer body, Transport.Responder responder) {
+    private CompletableFuture<Message> answerPull(NodeId from, WireReader head) {
         long asked = head.int64();
-        RegisterKey cursor = readCursor(head).orElse(null);
-        awaitStage(asked, loop.nanoTime() + RETRY.toNanos(), () -> answerPull(from, asked, cursor, responder));
+        RegisterKey cursor = head.optional(WireReader::register).orElse(null);
+        // A pull often comes while this node still stores the stage. A refusal would cost both nodes more messages.
+        return views.await(known -> known.stage() >= asked, RETRY)
+                .thenCompose(entered -> answerPull(from, asked, cursor))
+                .thenApply(WireWriter::toMessage);
     }
 
-    /** A pull often comes while this node still stores the stage. A refusal would cost both nodes more messages. */
-    private void awaitStage(long asked, long deadlineNanos, Runnable then) {
-        if (views.known().map(Ownership::stage).orElse(0L) < asked && deadlineNanos - loop.nanoTime() > 0) {
-            loop.schedule(LOOK_AGAIN, () -> awaitStage(asked, deadlineNanos, then));
-        } else {
-            then.run();
-        }
-    }
-
-    private void answerPull(NodeId from, long asked, @Nullable RegisterKey cursor, Transport.Responder responder) {
+    private CompletableFuture<WireWriter> answerPull(NodeId from, long asked, @Nullable RegisterKey cursor) {
         Ownership ownership = views.known().orElse(null);
         boolean tooEarly = views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
                 && ownership != null
                 && ownership.stage() < asked;
         if (ownership == null || (ownership.stage() != asked && !tooEarly)) {
-            responder.respond(Message.of(new WireWriter().bool(true).toBuffer()));
-
-            return;
+            return CompletableFuture.completedFuture(new WireWriter().bool(true));
         }
         lastPageNanos = loop.nanoTime();
         // This node has durably entered the stage. So every accept of the view before is in the snapshot or was
         // refused.
-        store.read(tables -> page(tables, ownership, from, cursor)).whenComplete((page, failure) -> {
-            if (failure != null) {
-                responder.fail("cannot read registers: " + failure.getMessage());
-            } else {
-                responder.respond(Message.of(page.toBuffer()));
-            }
-        });
+        return store.read(tables -> page(tables, ownership, from, cursor));
     }
 
     private WireWriter page(Store.Snapshot tables, Ownership ownership, NodeId newOwner, @Nullable RegisterKey cursor) {
@@ -298,21 +278,14 @@ public final class RegisterTransfer {
                 before,
                 partition -> views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
                         || (before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition)));
-        return writeCursor(new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow), page.next());
+        WireWriter out = new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow);
+        return out.optional(page.next(), WireWriter::register);
     }
 
     private static Optional<ShardPage> readPage(WireReader in) {
         return in.bool()
                 ? Optional.empty()
-                : Optional.of(new ShardPage(in.list(RegisterTransfer::readRow), readCursor(in)));
-    }
-
-    private static WireWriter writeCursor(WireWriter out, Optional<RegisterKey> cursor) {
-        return cursor.isEmpty() ? out.bool(false) : out.bool(true).register(cursor.get());
-    }
-
-    private static Optional<RegisterKey> readCursor(WireReader in) {
-        return in.bool() ? Optional.of(in.register()) : Optional.empty();
+                : Optional.of(new ShardPage(in.list(RegisterTransfer::readRow), in.optional(WireReader::register)));
     }
 
     static void writeRow(WireWriter out, RegisterRow row) {

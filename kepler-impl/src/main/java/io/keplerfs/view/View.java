@@ -174,7 +174,7 @@ public record View(
                 : epoch > before.epoch + 1;
     }
 
-    byte[] toBytes() {
+    public byte[] toBytes() {
         WireWriter out = new WireWriter();
         write(out);
         return out.toBytes();
@@ -185,11 +185,11 @@ public record View(
         out.list(members, (w, member) -> member.write(w)).list(departed, WireWriter::node);
     }
 
-    static View fromBytes(byte[] bytes) {
+    public static View fromBytes(byte[] bytes) {
         return read(new WireReader(bytes));
     }
 
-    public static View read(WireReader in) {
+    static View read(WireReader in) {
         return in.value(() -> new View(
                 in.uuid(),
                 in.uint(),

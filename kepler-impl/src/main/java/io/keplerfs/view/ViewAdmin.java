@@ -2,6 +2,7 @@ package io.keplerfs.view;
 
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.Rpc;
@@ -28,7 +29,7 @@ public record ViewAdmin(
         Supplier<List<MemberInfo>> membership,
         ViewPolicy policy) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
+
     private static final Logger log = LoggerFactory.getLogger(ViewAdmin.class);
 
     /**
@@ -71,12 +72,11 @@ public record ViewAdmin(
     public CompletableFuture<View> cancelDrain(NodeId node) {
         Objects.requireNonNull(node, "node");
         return proposer.request(
-                current -> {
-                    List<NodeId> departed = current.departed().stream()
-                            .filter(id -> !id.equals(node))
-                            .toList();
-                    return current.successor(draining(current, node, false), departed);
-                },
+                current -> current.successor(
+                        draining(current, node, false),
+                        current.departed().stream()
+                                .filter(id -> !id.equals(node))
+                                .toList()),
                 TIMEOUT);
     }
 
@@ -150,25 +150,17 @@ public record ViewAdmin(
      */
     public CompletableFuture<View> force(List<NodeId> survivors) {
         Set<NodeId> named = new LinkedHashSet<>(survivors);
-        CompletableFuture<View> forced = new CompletableFuture<>();
-        loop.execute(() -> {
-            CompletableFuture<?>[] asked = named.stream()
-                    .filter(id -> !id.equals(rpc.self()))
-                    .map(views.gossip()::learnFrom)
-                    .toArray(CompletableFuture[]::new);
-            loop.when(CompletableFuture.allOf(asked), (all, failure) -> {
-                if (failure != null) {
-                    forced.completeExceptionally(new PreconditionFailedException(
-                            "not every survivor answers: " + failure.getMessage() + ". Name only nodes that run"));
-                } else {
-                    force(named, forced);
-                }
-            });
-        });
-        return forced;
+        List<NodeId> others =
+                named.stream().filter(id -> !id.equals(rpc.self())).toList();
+        return Futures.all(others, views.gossip()::learnFrom)
+                .exceptionallyCompose(Futures.translate(
+                        Exception.class,
+                        silent -> new PreconditionFailedException(
+                                "not every survivor answers: " + silent.getMessage() + ". Name only nodes that run")))
+                .thenComposeAsync(learnt -> forceNow(named), loop::execute);
     }
 
-    private void force(Set<NodeId> named, CompletableFuture<View> forced) {
+    private CompletableFuture<View> forceNow(Set<NodeId> named) {
         try {
             Ownership known = views.newest()
                     .filter(newest -> !newest.hasEnded())
@@ -185,22 +177,13 @@ public record ViewAdmin(
                     survivors.stream().map(ViewMember::label).toList(),
                     known.newest());
             views.force(survivors);
-            awaitLineage(known.lineage(), loop.nanoTime() + TIMEOUT.toNanos(), forced);
+            return views.await(now -> now.lineage() > known.lineage(), TIMEOUT)
+                    .thenCompose(entered -> entered.isPresent()
+                            ? CompletableFuture.completedFuture(entered.get().newest())
+                            : CompletableFuture.failedFuture(new UnavailableException(
+                                    "the forced view could not be stored. Check the disk of this node")));
         } catch (PreconditionFailedException refused) {
-            forced.completeExceptionally(refused);
-        }
-    }
-
-    /** Waits until the new history is durable here. */
-    private void awaitLineage(long before, long deadlineNanos, CompletableFuture<View> forced) {
-        Optional<View> entered = views.ownership().map(Ownership::newest).filter(view -> view.lineage() > before);
-        if (entered.isPresent()) {
-            forced.complete(entered.get());
-        } else if (loop.nanoTime() > deadlineNanos) {
-            forced.completeExceptionally(
-                    new UnavailableException("the forced view could not be stored. Check the disk of this node"));
-        } else {
-            loop.schedule(LOOK_AGAIN, () -> awaitLineage(before, deadlineNanos, forced));
+            return CompletableFuture.failedFuture(refused);
         }
     }
 

@@ -4,18 +4,15 @@ import com.google.common.collect.Sets;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
-import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -133,7 +130,7 @@ final class ViewGossip {
                 exchange(announcer);
             }
         } else if (newStage) {
-            byte[] request = request(true);
+            WireWriter request = request(true);
             Sets.union(now.allMembers(), before == null ? Set.of() : before.allMembers()).stream()
                     .filter(node -> !node.equals(rpc.self()))
                     .forEach(node -> learnFrom(node, request));
@@ -159,38 +156,29 @@ final class ViewGossip {
 
     /**
      * Merges what a peer knows. The future completes on the loop with the answer, which is perhaps of another cluster. It
-     * fails if the peer does not answer.
+     * fails if the peer does not answer. Thread-safe.
      */
     CompletableFuture<Offer> learnFrom(NodeId peer) {
         return learnFrom(peer, request(false));
     }
 
-    private CompletableFuture<Offer> learnFrom(NodeId peer, byte[] request) {
-        CompletableFuture<Offer> learnt = new CompletableFuture<>();
-        loop.when(call(peer, request, TIMEOUT), (told, failure) -> {
-            if (told == null) {
-                learnt.completeExceptionally(Objects.requireNonNullElseGet(failure, IllegalStateException::new));
-            } else {
-                learn(told);
-                learnt.complete(told);
-            }
-        });
-        return learnt;
+    private CompletableFuture<Offer> learnFrom(NodeId peer, WireWriter request) {
+        return rpc.ask(peer, request, TIMEOUT, Offer::read)
+                .thenApplyAsync(
+                        told -> {
+                            learn(told);
+                            return told;
+                        },
+                        loop::execute);
     }
 
     /** Asks a peer what it knows, without merging that. Fails if the peer does not answer. Thread-safe. */
     CompletableFuture<Offer> ask(NodeId peer, Duration timeout) {
-        return call(peer, request(false), timeout);
+        return rpc.ask(peer, request(false), timeout, Offer::read);
     }
 
-    private CompletableFuture<Offer> call(NodeId peer, byte[] request, Duration timeout) {
-        return rpc.call(peer, Lane.CONTROL, Message.of(ByteBuffer.wrap(request)), timeout)
-                .thenApply(answer -> Offer.read(new WireReader(answer.head())));
-    }
-
-    private byte[] request(boolean withViews) {
-        return write(new WireWriter().u8(MessageKind.VIEW_OFFER.code()), views.known(), false, withViews)
-                .toBytes();
+    private WireWriter request(boolean withViews) {
+        return write(MessageKind.VIEW_OFFER.request(), views.known(), false, withViews);
     }
 
     private Message answer(Offer offered) {
@@ -206,7 +194,7 @@ final class ViewGossip {
     }
 
     private WireWriter write(WireWriter out, Optional<Ownership> known, boolean lacksViews, boolean withViews) {
-        out.uuid(known.map(now -> now.current().clusterId())
+        return out.uuid(known.map(now -> now.current().clusterId())
                         .or(views::clusterId)
                         .orElse(NO_CLUSTER))
                 .int64(loop.time().millis())
@@ -214,11 +202,7 @@ final class ViewGossip {
                 .int64(known.map(Ownership::stage).orElse(0L))
                 .list(known.map(Ownership::syncedInOrder).orElse(List.of()), WireWriter::node)
                 .bool(lacksViews)
-                .bool(withViews && known.isPresent());
-        if (withViews) {
-            known.ifPresent(now -> now.write(out));
-        }
-        return out;
+                .optional(known.filter(now -> withViews), (writer, now) -> now.write(writer));
     }
 
     private void learn(Offer offer) {

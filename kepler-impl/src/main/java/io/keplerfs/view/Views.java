@@ -10,6 +10,7 @@ import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * an owner that has entered a transition never again accepts a message of the view before.
  */
 public final class Views implements OwnerLookup, OwnershipStageGate {
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
     private static final Logger log = LoggerFactory.getLogger(Views.class);
 
     private final Loop loop;
@@ -135,6 +138,14 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Completes as soon as this node knows a view. Thread-safe. */
     public CompletableFuture<Ownership> whenKnown() {
         return whenKnown;
+    }
+
+    /** Completes with the durable knowledge once it meets the condition, or empty after the timeout. Thread-safe. */
+    CompletableFuture<Optional<Ownership>> await(Predicate<Ownership> condition, Duration timeout) {
+        Optional<Ownership> met = known().filter(condition);
+        return met.isPresent() || timeout.toNanos() <= 0
+                ? CompletableFuture.completedFuture(met)
+                : loop.elapsed(LOOK_AGAIN).thenCompose(later -> await(condition, timeout.minus(LOOK_AGAIN)));
     }
 
     /** Returns the cluster that this node is in or wants to join. Empty if there is none. Thread-safe. */
@@ -307,7 +318,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             report(before, ownership);
         }
         gossip.spread(before, ownership);
-        // The work goes on in the listeners: RegisterTransfer moves the registers, and the package repair the chunks.
+        // The work goes on in the listeners: repair.OwnershipChange lists its steps.
         listeners.forEach(listener -> listener.accept(ownership));
     }
 

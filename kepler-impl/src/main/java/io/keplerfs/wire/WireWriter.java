@@ -167,4 +167,10 @@ public final class WireWriter {
                     bytes, Math.max(Math.addExact(size + FIRST_SIZE, more), Math.multiplyExact(bytes.length, 2)));
         }
     }
+
+    /** Writes the position of the constant, for {@link WireReader#constant}. */
+    @SuppressWarnings("EnumOrdinal")
+    public WireWriter constant(Enum<?> value) {
+        return u8(value.ordinal());
+    }
 }

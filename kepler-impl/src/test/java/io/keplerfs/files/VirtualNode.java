@@ -134,7 +134,8 @@ final class VirtualNode {
         RegisterTransfer sync = new RegisterTransfer(process, rpc, store, views);
         Bandwidth bandwidth = new Bandwidth(process, 1 << 30);
         ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
-        RepairContext repair = new RepairContext(process, rpc, store, views, delivery);
+        RepairContext repair = new RepairContext(
+                process, rpc, store, views, delivery, queue, bandwidth, world.ages(), () -> cluster.uploadNeedCheck());
         String planted = commitsWhenever() || world.fault().equals(NO_PERIODIC_JOBS) ? "NONE" : world.fault();
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
@@ -168,22 +169,20 @@ final class VirtualNode {
                             Duration.ofDays(7),
                             VirtualCluster.DAY),
                     new ApplicationCalls(info.label()));
-            antiEntropy = PlantedRepair.antiEntropy(
-                    repair, registers, () -> cluster.uploadNeedCheck(), world.ages(), planted);
+            antiEntropy = PlantedRepair.antiEntropy(repair, registers, planted);
             cluster = new EmbeddedCluster(
                     parts,
                     clock,
                     replaced,
                     new EmbeddedCluster.Admin(
-                            new ChunkExplainer(repair, antiEntropy, world.ages()),
+                            new ChunkExplainer(repair, antiEntropy),
                             noStatus(),
                             mock(ClusterViews.class),
                             mock(ClusterRepair.class),
                             SignedLink.Signer.NONE),
                     Runnable::run);
             new ChunkServer(rpc, store, cluster.uploadRetention());
-            audit = new ManifestAudit(
-                    repair, cluster.versionChunks(), cluster.uploadNeedCheck(), world.ages(), queue::waiting);
+            audit = new ManifestAudit(repair, cluster.versionChunks());
             if (world.fault().equals(NO_PERIODIC_JOBS)) {
                 queue.start();
                 cluster.start();
@@ -192,16 +191,15 @@ final class VirtualNode {
             founding.start();
             views.start();
             viewAdmin = new ViewAdmin(process, rpc, views, proposer, world.members(), POLICY);
-            Handover handover =
-                    new Handover(repair, antiEntropy, cluster::uploadNeedCheck, world.ages(), () -> 1 << 30);
-            Drain drain = new Drain(repair, antiEntropy, handover, queue, viewAdmin);
+            Handover handover = new Handover(repair, antiEntropy);
+            Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
             new OwnershipChange(views, sync, antiEntropy, handover, drain).start();
             proposer.start();
             queue.start();
             cluster.start();
             process.execute(audit::start);
             antiEntropy.start();
-            process.execute(new GarbageCollector(repair, antiEntropy, handover, world.ages())::start);
+            process.execute(new GarbageCollector(repair, antiEntropy, handover)::start);
         });
     }
 

@@ -17,25 +17,28 @@ final class ComparingNode {
     final RepairContext context;
     final AntiEntropy antiEntropy;
     final ChunkExplainer explainer;
-    private final RetentionTimes ages;
 
     ComparingNode(
             SimNetwork network, SimProcess loop, Store store, List<Long> members, RetentionTimes ages, long maxQueued) {
-        this.ages = ages;
+
         Rpc rpc = network.attach(store.nodeId(), loop);
         Views views = RepairControlServerTest.views(loop, rpc, store, members);
         ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
+        Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
         context = new RepairContext(
                 loop,
                 rpc,
                 store,
                 views,
-                new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST)));
+                new ChunkHandoff(loop, rpc, store, queue, views, bandwidth),
+                queue,
+                bandwidth,
+                ages,
+                UploadsElsewhere::new);
         // These nodes have no registers, so they need no clock for ballots.
         Registers registers = new Registers(loop, rpc, null, views);
-        antiEntropy =
-                new AntiEntropy(context, registers, UploadsElsewhere::new, ages, maxQueued, PlantedRepairBug.NONE);
-        explainer = new ChunkExplainer(context, antiEntropy, ages);
+        antiEntropy = new AntiEntropy(context, registers, maxQueued, PlantedRepairBug.NONE);
+        explainer = new ChunkExplainer(context, antiEntropy);
     }
 
     static ComparingNode start(
@@ -46,7 +49,8 @@ final class ComparingNode {
     }
 
     void collect(long bytesPerSecond) {
-        Handover handover = new Handover(context, antiEntropy, UploadsElsewhere::new, ages, () -> bytesPerSecond);
-        new GarbageCollector(context, antiEntropy, handover, ages).start();
+        context.bandwidth().throttle(bytesPerSecond);
+        Handover handover = new Handover(context, antiEntropy);
+        new GarbageCollector(context, antiEntropy, handover).start();
     }
 }

@@ -99,7 +99,8 @@ class CopyRecoveryTest {
 
     private Outcome recover() {
         Views views = RepairControlServerTest.views(loop, rpc, store, List.of(1L, 2L, 3L));
-        ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST));
+        Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
+        ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
         new ChunkServer(rpc, store, (tables, upload) -> false);
         for (int peer = 2; peer <= 3; peer++) {
             Store theirs = new MemoryStore(id(peer), Runnable::run);
@@ -111,7 +112,16 @@ class CopyRecoveryTest {
             return 0;
         });
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        CopyRecovery lost = new CopyRecovery(new RepairContext(loop, rpc, store, views, handoff));
+        CopyRecovery lost = new CopyRecovery(new RepairContext(
+                loop,
+                rpc,
+                store,
+                views,
+                handoff,
+                queue,
+                bandwidth,
+                RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1)),
+                UploadsElsewhere::new));
         loop.execute(() ->
                 lost.recover(new ChunkRow(CHUNK, 3, ChunkRow.State.QUARANTINE)).thenAccept(outcome::complete));
         world.runUntil(outcome::isDone, Duration.ofMinutes(5));

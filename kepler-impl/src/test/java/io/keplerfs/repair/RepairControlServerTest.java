@@ -103,10 +103,18 @@ class RepairControlServerTest {
             ReplicationQueueControl work = new ReplicationQueueControl(loop, queue);
             Bandwidth bandwidth = new Bandwidth(loop, 50 * MB);
             ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
-            RepairContext context = new RepairContext(loop, rpc, store, views, handoff);
-            server = new RepairControlServer(context, queue, bandwidth, List.of(work), events::add);
-            repair = new RepairControlClient(
-                    rpc, views, node -> "n" + node.uuid().getLeastSignificantBits());
+            RepairContext context = new RepairContext(
+                    loop,
+                    rpc,
+                    store,
+                    views,
+                    handoff,
+                    queue,
+                    bandwidth,
+                    RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1)),
+                    UploadsElsewhere::new);
+            server = new RepairControlServer(context, List.of(work), events::add);
+            repair = new RepairControlClient(context, node -> "n" + node.uuid().getLeastSignificantBits());
             queue.start();
             work.start();
             server.start();

@@ -56,7 +56,7 @@ final class TwoOwners implements AutoCloseable {
             Port port = new Port(store.nodeId());
             ports.put(store.nodeId(), port);
             new AcceptorServer(port, store, stages).start();
-            new DigestServer(port, store, stages, references(store), () -> 1);
+            port.answer(MessageKind.COMPARE, new DigestServer(store, stages, references(store), () -> 1));
         }
     }
 
@@ -88,21 +88,21 @@ final class TwoOwners implements AutoCloseable {
         Port port = port(store.nodeId());
         Views views = new Views(loop, port, store);
         ReplicationQueue queue = new ReplicationQueue(loop, port, store, Set::of);
+        Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
         return new RepairContext(
                 loop,
                 port,
                 store,
                 views,
-                new ChunkHandoff(loop, port, store, queue, views, new Bandwidth(loop, Bandwidth.LEAST)));
+                new ChunkHandoff(loop, port, store, queue, views, bandwidth),
+                queue,
+                bandwidth,
+                RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1)),
+                UploadsElsewhere::new);
     }
 
     private ReferenceRepair references(Store store) {
-        return new ReferenceRepair(
-                context(store),
-                UploadsElsewhere::new,
-                Duration.ofDays(2),
-                chunk -> Optional.empty(),
-                ReplicationQueue.LONG_QUEUE);
+        return new ReferenceRepair(context(store), chunk -> Optional.empty(), ReplicationQueue.LONG_QUEUE);
     }
 
     DigestClient client(Store mine, Store theirs, long stage) {

@@ -179,10 +179,13 @@ final class ViewNode implements SimHost {
             });
         }
         ReplicationQueue noChunks = new ReplicationQueue(life, rpc, store, Set::of);
-        ChunkHandoff handoff = new ChunkHandoff(life, rpc, store, noChunks, own, new Bandwidth(life, 1 << 20));
-        RepairContext node = new RepairContext(life, rpc, store, own, handoff);
+        Bandwidth bandwidth = new Bandwidth(life, 1 << 20);
+        ChunkHandoff handoff = new ChunkHandoff(life, rpc, store, noChunks, own, bandwidth);
+
         RetentionTimes times = RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1));
-        AntiEntropy antiEntropy = new AntiEntropy(node, made, UploadsElsewhere::new, times);
+        RepairContext node =
+                new RepairContext(life, rpc, store, own, handoff, noChunks, bandwidth, times, UploadsElsewhere::new);
+        AntiEntropy antiEntropy = new AntiEntropy(node, made);
         // It runs only for a drain. Its rounds would repair what a planted bug breaks.
         antiEntropy.pause();
         CompletableFuture<Ownership> drains = new CompletableFuture<>();
@@ -191,9 +194,8 @@ final class ViewNode implements SimHost {
                 known.current().member(id()).filter(ViewMember::draining).ifPresent(self -> drains.complete(known));
         own.ownership().ifPresent(watch);
         own.onChange(watch);
-        Handover handover = new Handover(node, antiEntropy, UploadsElsewhere::new, times, () -> 1 << 20);
-        new OwnershipChange(
-                        own, transfer, antiEntropy, handover, new Drain(node, antiEntropy, handover, noChunks, asked))
+        Handover handover = new Handover(node, antiEntropy);
+        new OwnershipChange(own, transfer, antiEntropy, handover, new Drain(node, antiEntropy, handover, asked))
                 .start();
     }
 
