@@ -70,7 +70,7 @@ public final class AntiEntropy implements PausableJob {
     /** The same, until the chunks that this node has gained are queued. */
     private volatile @Nullable OwnedPartitions gaining;
 
-    private @Nullable View informedView;
+    private volatile @Nullable View informedView;
     private volatile long informedEpoch;
     private volatile long comparedEpoch;
 
@@ -98,7 +98,7 @@ public final class AntiEntropy implements PausableJob {
         node.rpc()
                 .answer(
                         MessageKind.COMPARE,
-                        new DigestServer(node.store(), node.views(), references, this::informedEpoch));
+                        new DigestServer(node.store(), node.views(), references, this::lastInformed));
     }
 
     /** Starts the comparisons. Call once, on the loop. */
@@ -120,6 +120,11 @@ public final class AntiEntropy implements PausableJob {
     /** Epoch of the view in which this node knows the references of the owners before it, else 0. Thread-safe. */
     public long informedEpoch() {
         return informedEpoch;
+    }
+
+    /** Epoch of the last view in which this node was informed, which may be an earlier one. Thread-safe. */
+    private long lastInformed() {
+        return Optional.ofNullable(informedView).map(View::epoch).orElse(0L);
     }
 
     /**
@@ -291,6 +296,7 @@ public final class AntiEntropy implements PausableJob {
         DigestClient client = new DigestClient(node.rpc(), pairing.peer, stage);
         DigestComparison comparison = new DigestComparison(
                 node, client, registers, references, pairing.topic, () -> node.isIn(stage) && mayRun(pairing));
+        boolean informs = pairing.topic == Topic.TAKE_REFERENCES;
         running = comparison;
         pairing.begin();
         loop.when(comparison.run(pairing.partitions), (done, failure) -> {
@@ -298,9 +304,11 @@ public final class AntiEntropy implements PausableJob {
             if (failure != null) {
                 log.debug("comparison with {} ended early and will be repeated: {}", pairing.peer, failure.toString());
                 pairing.failed();
+            } else if (informs && informedEpoch == 0 && !mine.mayRelyOn(client.lowestInformedEpoch())) {
+                pairing.failed();
             } else if (mine.equals(owned)) {
                 pairing.succeeded(comparison);
-                if (pairing.topic == Topic.TAKE_REFERENCES && read.add(pairing.peer)) {
+                if (informs && read.add(pairing.peer)) {
                     noteInformed(mine);
                 }
             }

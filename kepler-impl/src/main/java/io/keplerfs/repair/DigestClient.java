@@ -20,10 +20,13 @@ import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -44,7 +47,7 @@ final class DigestClient {
     private final NodeId peer;
     private final long stage;
     private final AtomicLong bytes = new AtomicLong();
-    private volatile boolean informed = true;
+    private final Set<Long> informedEpochs = ConcurrentHashMap.newKeySet();
 
     DigestClient(Rpc rpc, NodeId peer, long stage) {
         this.rpc = rpc;
@@ -67,7 +70,12 @@ final class DigestClient {
 
     /** Whether the peer gave all its answers with the references of the owners before it, for the view of this stage. */
     boolean wasInformed() {
-        return informed;
+        return informedEpochs.equals(Set.of(stage / 2));
+    }
+
+    /** The last view in which the peer had been informed when it gave its first answer. */
+    long lowestInformedEpoch() {
+        return Collections.min(informedEpochs);
     }
 
     <T> T requireInformed(T answer) {
@@ -140,9 +148,7 @@ final class DigestClient {
             if (in.u8() == DigestMessages.OTHER_STAGE) {
                 throw new ComparisonStoppedException(peer + " is not in stage " + stage);
             }
-            if (in.int64() != stage / 2) {
-                informed = false;
-            }
+            informedEpochs.add(in.int64());
             T read = answer.apply(in);
             in.end();
             return read;

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
  *
  * <pre>
  * request     u8 kind | u8 question | long stage | u8 digest kind | rest
- * answer      u8 0 | long epoch in which the node is informed | rest, or u8 1: that is not the settled stage here
+ * answer      u8 0 | long last epoch in which the node was informed | rest, or u8 1: that is not the settled stage here
  *
  * 0 roots     list of (uint first partition | uint last)
  *   answer    list of (uint partition | digest), zeros left out

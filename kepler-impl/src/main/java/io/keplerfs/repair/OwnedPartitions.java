@@ -79,6 +79,14 @@ final class OwnedPartitions {
                 : view.ids().stream().allMatch(member -> member.equals(node.self()) || read.contains(member));
     }
 
+    /**
+     * Whether a source counts that was last informed in this epoch. One that had just become an owner may not know its references
+     * yet. A node that asks every member waits for nobody, so two nodes never wait for each other.
+     */
+    boolean mayRelyOn(long informedEpoch) {
+        return before == null || !orphaned.isEmpty() || informedEpoch >= before.epoch();
+    }
+
     /** How urgently this node needs a chunk that it has gained. Empty for any other chunk. */
     Optional<Priority> priorityOf(ChunkId chunk) {
         int partition = view.ring().partitionOf(chunk);

@@ -11,6 +11,7 @@ import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
+import io.keplerfs.view.Views;
 import io.keplerfs.wire.LentBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -26,13 +27,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads chunks from any node with a good copy: from this node, then from the owners, then from every other node, because
+ * Reads chunks from any node with a good copy: from this node, then from the owners, then from former owners and all other nodes, because
  * ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
  * except for {@link #fetch}.
  *
  * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
  */
-public record ChunkFetcher(Loop loop, Rpc rpc, ChunkHandoff handoff, Bandwidth bandwidth) {
+public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff, Bandwidth bandwidth) {
     /** A second owner is asked after this silence: several times what a healthy disk needs for 4 MB. */
     private static final Duration HEDGE = Duration.ofMillis(400);
 
@@ -119,7 +120,10 @@ public record ChunkFetcher(Loop loop, Rpc rpc, ChunkHandoff handoff, Bandwidth b
 
         /** Takes time in proportion to the cluster, so it waits until every reachable owner was asked. */
         private void addAllOthers() {
-            addReachable(ownership.allMembers());
+            Set<NodeId> members = ownership.allMembers();
+            List<NodeId> former = views.formerOwners(ownership.current().ring().partitionOf(chunk.id()));
+            addReachable(former.stream().filter(members::contains).toList());
+            addReachable(members);
             for (NodeId node : Sets.union(Set.of(rpc.self()), ownership.allMembers())) {
                 boolean unreachable = considered.add(node);
                 if (unreachable && owners.contains(node)) {

@@ -64,7 +64,7 @@ public final class ChunkHandoff {
         this.client = new ChunkClient(rpc);
         this.references = new ReferenceClient(loop, rpc);
         this.bandwidth = bandwidth;
-        this.fetcher = new ChunkFetcher(loop, rpc, this, bandwidth);
+        this.fetcher = new ChunkFetcher(loop, rpc, views, this, bandwidth);
         queue.handleWithoutTimeout(CHUNK, this::deliverChunk);
         queue.handleWithoutTimeout(MOVE, this::deliverMove);
 

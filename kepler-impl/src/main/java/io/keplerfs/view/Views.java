@@ -55,6 +55,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** The newest durable knowledge. Written on the loop and read by any thread. */
     private volatile @Nullable Ownership applied;
 
+    private volatile @Nullable View viewBefore;
     private volatile @Nullable UUID clusterId;
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
 
@@ -151,6 +152,12 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Returns the cluster that this node is in or wants to join. Empty if there is none. Thread-safe. */
     public Optional<UUID> clusterId() {
         return Optional.ofNullable(clusterId);
+    }
+
+    /** The owners in the view before the current one, which may still have its chunks. Empty after a restart. Thread-safe. */
+    public List<NodeId> formerOwners(int partition) {
+        View before = viewBefore;
+        return before == null ? List.of() : before.ring().owners(partition);
     }
 
     /** The clusters that this node has left for the present one. Thread-safe. */
@@ -306,6 +313,9 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         Ownership before = applied;
         if (!ownership.current().clusterId().equals(clusterId)) {
             return;
+        }
+        if (before != null && before.current().epoch() != ownership.current().epoch()) {
+            viewBefore = before.current();
         }
         applied = ownership;
         openStage();

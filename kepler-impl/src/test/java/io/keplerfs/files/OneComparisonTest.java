@@ -4,6 +4,7 @@ import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.chunks;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.Pin;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -170,5 +172,33 @@ class OneComparisonTest {
         cluster.pass(Duration.ofSeconds(5));
 
         assertThat(cluster.isLive(2, chunk)).isTrue();
+    }
+
+    @Test
+    void newOwnersAskOnlyTheFormerOwnerForAChunkThatNoOwnerHas() {
+        VirtualCluster cluster = new VirtualCluster(7);
+        VirtualNode leaving = cluster.node(7);
+        Ring before = leaving.views.ownership().orElseThrow().current().ring();
+        ByteBuffer bytes = ByteBuffer.allocate(8);
+        while (!before.owners(before.partitionOf(ChunkId.of(bytes))).contains(leaving.id())) {
+            bytes.putLong(0, bytes.getLong(0) + 1);
+        }
+        ChunkId chunk = ChunkId.of(bytes);
+        cluster.pass(Duration.ofSeconds(10));
+        leaving.store().writeChunk(chunk, bytes);
+        leaving.store().write(tables -> tables.pin(chunk, pin(1)));
+        Set<NodeId> asked = new HashSet<>();
+        cluster.network.courier((from, to, kind) -> {
+            if (kind == MessageKind.CHUNK_GET) {
+                asked.add(to);
+            }
+            return 0;
+        });
+
+        Ring after = cluster.await(leaving.viewAdmin.drain(leaving.id())).ring();
+        cluster.pass(Duration.ofSeconds(10));
+
+        after.owners(after.partitionOf(chunk)).forEach(asked::remove);
+        assertThat(asked).containsExactly(leaving.id());
     }
 }

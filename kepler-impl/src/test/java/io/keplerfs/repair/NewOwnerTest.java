@@ -4,6 +4,7 @@ import static io.keplerfs.repair.RepairControlServerTest.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.memory.MemoryStore;
+import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
@@ -16,7 +17,6 @@ import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.view.View;
 import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +36,7 @@ class NewOwnerTest {
     private long maxQueued = 100_000;
     private long epochBefore = 4;
     private Set<Long> down = Set.of();
+    private Set<Long> uninformed = Set.of();
     private AntiEntropy antiEntropy;
 
     /** Each chunk has two references. */
@@ -53,16 +54,14 @@ class NewOwnerTest {
     }
 
     private void change(List<Long> before, List<Long> now) {
-        now.stream().filter(other -> other != SELF && !down.contains(other)).forEach(other -> node(filled(other), now));
+        now.stream().filter(other -> other != SELF && !down.contains(other)).forEach(other -> peer(other, now));
         ComparingNode node = node(store, now);
         UUID cluster = node.context.settledView().orElseThrow().clusterId();
-        WireWriter informed = new WireWriter();
-        new View(
-                        cluster,
-                        3,
-                        epochBefore,
-                        before.stream().map(RepairControlServerTest::member).toList())
-                .write(informed);
+        View informed = new View(
+                cluster,
+                3,
+                epochBefore,
+                before.stream().map(RepairControlServerTest::member).toList());
         store.write(tables -> {
             tables.putSetting("references", informed.toBytes());
             return true;
@@ -70,6 +69,15 @@ class NewOwnerTest {
         antiEntropy = node.antiEntropy;
         antiEntropy.start();
         pass();
+    }
+
+    /** A node that only answers. It was informed in the view before, or else has no references yet. */
+    private void peer(long number, List<Long> members) {
+        Store disk = uninformed.contains(number) ? new MemoryStore(id(number), Runnable::run) : filled(number);
+        ComparingNode peer = node(disk, members);
+        DigestServer server = new DigestServer(
+                disk, peer.context.views(), peer.antiEntropy.references, () -> uninformed.contains(number) ? 3 : 4);
+        peer.context.rpc().answer(MessageKind.COMPARE, server);
     }
 
     private ComparingNode node(Store disk, List<Long> members) {
@@ -174,6 +182,19 @@ class NewOwnerTest {
         epochBefore = 3;
         change(List.of(1L, 2L, 3L), List.of(1L, 2L, 3L, SELF));
         assertThat(antiEntropy.informedEpoch()).isZero();
+    }
+
+    @Test
+    void anEarlierOwnerCountsOnlyOnceItIsInformedItself() {
+        down = Set.of(1L);
+        uninformed = Set.of(3L);
+        change(List.of(1L, 2L, 3L), List.of(1L, 2L, 3L, SELF));
+        assertThat(antiEntropy.informedEpoch()).isZero();
+
+        uninformed = Set.of();
+        pass();
+
+        assertThat(antiEntropy.informedEpoch()).isEqualTo(5);
     }
 
     private void assertEachChunkIsQueuedOnce(Priority priority) {
