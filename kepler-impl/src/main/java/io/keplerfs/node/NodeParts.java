@@ -211,7 +211,8 @@ public final class NodeParts {
                         new ChunkExplainer(repair, antiEntropy),
                         status,
                         new NodeViews(rpc, views, viewAdmin, redundancy),
-                        new RepairControlClient(repair,
+                        new RepairControlClient(
+                                repair,
                                 id -> members.find(id).map(MemberInfo::label).orElse("")),
                         environment.links()),
                 environment.callbacks());

@@ -95,10 +95,8 @@ public final class AntiEntropy implements PausableJob {
         this.bug = bug;
         this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
         this.references = new ReferenceRepair(node, this::priorityOf, maxQueued);
-        node.rpc()
-                .answer(
-                        MessageKind.COMPARE,
-                        new DigestServer(node.store(), node.views(), references, this::lastInformed));
+        DigestServer server = new DigestServer(node.store(), node.views(), references, this::lastInformed);
+        node.rpc().answer(MessageKind.COMPARE, server);
     }
 
     /** Starts the comparisons. Call once, on the loop. */
@@ -269,7 +267,7 @@ public final class AntiEntropy implements PausableJob {
     private void searchForeign(OwnedPartitions mine) {
         Duration pause = Comparators.min(PERIOD, node.retention().surplusCopy());
         searchDueNanos = loop.nanoTime() + Math.max(pause.toNanos(), CHECK_EVERY.toNanos());
-        List<Topic> topics = node.isDraining(mine.view())
+        List<Topic> topics = mine.view().isDraining(node.self())
                 ? List.of(Topic.GIVE_REFERENCES, Topic.GIVE_REGISTERS)
                 : List.of(Topic.GIVE_REFERENCES);
         loop.when(
@@ -307,7 +305,7 @@ public final class AntiEntropy implements PausableJob {
             } else if (informs && informedEpoch == 0 && !mine.mayRelyOn(client.lowestInformedEpoch())) {
                 pairing.failed();
             } else if (mine.equals(owned)) {
-                pairing.succeeded(comparison);
+                pairing.succeeded(comparison, client.wasInformed());
                 if (informs && read.add(pairing.peer)) {
                     noteInformed(mine);
                 }

@@ -48,8 +48,7 @@ record AuditRpc(RepairContext node) {
     }
 
     void serve() {
-        node.rpc()
-                .answer(MessageKind.AUDIT, (from, head, body) -> answer(head.version(), head.list(WireReader::chunk)));
+        node.rpc().answer(MessageKind.AUDIT, (from, head, body) -> answer(head));
     }
 
     /** Asks some nodes about each chunk. Nodes that do not answer are missing in the result. Never fails. */
@@ -71,8 +70,9 @@ record AuditRpc(RepairContext node) {
         return node.rpc().ask(peer, request, TIMEOUT, in -> Maps.toMap(distinct, chunk -> in.constant(Holding.class)));
     }
 
-    private CompletableFuture<Message> answer(VersionId upload, List<ChunkId> chunks) {
-        DigestMessages.atMost(MOST_CHUNKS, chunks);
+    private CompletableFuture<Message> answer(WireReader head) {
+        VersionId upload = head.version();
+        List<ChunkId> chunks = DigestMessages.atMost(MOST_CHUNKS, head.list(WireReader::chunk));
         return node.store().read(tables -> {
             WireWriter codes = new WireWriter();
             chunks.forEach(chunk -> codes.constant(holding(tables, chunk, upload)));

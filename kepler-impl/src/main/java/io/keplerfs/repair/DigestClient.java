@@ -29,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,13 +89,8 @@ final class DigestClient {
                 DigestMessages.writePartitions(question(Question.ROOTS, kind), partitions), DigestMessages::readSums);
     }
 
-    CompletableFuture<List<List<Digest>>> cells(DigestKind kind, List<Integer> partitions) {
-        WireWriter out = question(Question.CELLS, kind).list(partitions, WireWriter::uint);
-        return ask(
-                out,
-                in -> Stream.generate(() -> DigestMessages.readCells(in))
-                        .limit(partitions.size())
-                        .toList());
+    CompletableFuture<Map<Integer, Digest>> cells(DigestKind kind, List<Integer> partitions) {
+        return ask(question(Question.CELLS, kind).list(partitions, WireWriter::uint), DigestMessages::readSums);
     }
 
     CompletableFuture<List<Item>> items(List<DigestCell> cells, Item after) {

@@ -2,6 +2,7 @@ package io.keplerfs.repair;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Sets;
 import io.keplerfs.loop.Futures;
@@ -16,16 +17,17 @@ import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -74,9 +76,7 @@ final class DigestComparison {
     private final Topic topic;
     private final BooleanSupplier goesOn;
 
-    /** Written by one step at a time on any thread, read on the loop. */
-    private volatile ImportResult imported = ImportResult.NOTHING;
-
+    private final AtomicReference<ImportResult> imported = new AtomicReference<>(ImportResult.NOTHING);
     private final AtomicLong missing = new AtomicLong();
     private final Multiset<Integer> lacking = ConcurrentHashMultiset.create();
     private final Set<Integer> recounted = ConcurrentHashMap.newKeySet();
@@ -99,7 +99,7 @@ final class DigestComparison {
     }
 
     ImportResult imported() {
-        return imported;
+        return Objects.requireNonNull(imported.get());
     }
 
     /** Number of items that the peer had and this node lacked. */
@@ -116,21 +116,20 @@ final class DigestComparison {
         return client.bytes();
     }
 
-    boolean peerWasInformed() {
-        return client.wasInformed();
-    }
-
     /** Fails if the peer does not answer or the stage has ended. */
     CompletableFuture<Void> run(BitSet partitions) {
         return client.roots(topic.kind, partitions)
                 .thenCombine(
                         store.read(tables -> DigestServer.roots(tables, topic.kind, partitions)),
-                        (theirs, mine) -> Sets.union(theirs.keySet(), mine.keySet()).stream()
-                                .filter(partition -> partitions.get(partition)
-                                        && !Objects.equals(theirs.get(partition), mine.get(partition)))
-                                .sorted()
-                                .toList())
+                        DigestComparison::differing)
                 .thenCompose(differing -> inBatches(differing, DigestMessages.MAX_PARTITIONS, this::compareCells));
+    }
+
+    private static List<Integer> differing(Map<Integer, Digest> theirs, Map<Integer, Digest> mine) {
+        return Sets.union(theirs.keySet(), mine.keySet()).stream()
+                .filter(at -> !Objects.equals(theirs.get(at), mine.get(at)))
+                .sorted()
+                .toList();
     }
 
     private CompletableFuture<Void> compareCells(List<Integer> partitions) {
@@ -152,22 +151,13 @@ final class DigestComparison {
     }
 
     private List<DigestCell> differingCells(
-            Store.Snapshot tables, List<Integer> partitions, List<List<Digest>> theirs) {
-        List<DigestCell> differing = new ArrayList<>();
-        for (int i = 0; i < partitions.size(); i++) {
-            int partition = partitions.get(i);
-            List<Digest> mine = tables.digestCells(topic.kind, partition);
-            checkSum(
-                    partition,
-                    mine,
-                    tables.digests(topic.kind, partition, partition + 1).getOrDefault(partition, Digest.ZERO));
-            for (int number = 0; number < mine.size(); number++) {
-                if (!mine.get(number).equals(theirs.get(i).get(number))) {
-                    differing.add(new DigestCell(topic.kind, partition, number));
-                }
-            }
+            Store.Snapshot tables, List<Integer> partitions, Map<Integer, Digest> theirs) {
+        for (int partition : partitions) {
+            Digest root = tables.digests(topic.kind, partition, partition + 1).getOrDefault(partition, Digest.ZERO);
+            checkSum(partition, tables.digestCells(topic.kind, partition), root);
         }
-        return differing;
+        List<Integer> indexes = differing(theirs, DigestServer.cells(tables, topic.kind, partitions));
+        return indexes.stream().map(index -> DigestCell.at(topic.kind, index)).toList();
     }
 
     /** Leaves out the cells of content that very many files share. */
@@ -221,7 +211,7 @@ final class DigestComparison {
 
     private CompletableFuture<Void> takeReferences(List<ReferenceEntry> page) {
         return references.take(client.peer(), page).thenAccept(done -> {
-            imported = imported.plus(done.counts());
+            count(done.counts());
             missing.addAndGet(Math.max(done.counts().taken(), done.lacking().size()));
         });
     }
@@ -255,33 +245,28 @@ final class DigestComparison {
     }
 
     private CompletableFuture<Void> sendRegisters(List<Item> items) {
-        return (topic.gives ? giveRegisters(items) : takeRegisters(items)).thenCompose(rows -> {
-            Set<Digest> sent = rows.stream().map(RegisterEntry::digest).collect(Collectors.toSet());
+        CompletableFuture<List<RegisterEntry>> read =
+                topic.gives ? store.read(tables -> DigestServer.registers(tables, items)) : client.registers(items);
+        Set<Digest> asked = items.stream().map(Item::digest).collect(Collectors.toSet());
+        return read.thenCompose(rows -> {
+            Map<Digest, RegisterEntry> sent =
+                    Maps.filterKeys(Maps.uniqueIndex(rows, RegisterEntry::digest), asked::contains);
             // Some values did not fit into the answer. If none came, all have changed meanwhile.
             List<Item> rest = items.stream()
-                    .filter(item -> !sent.isEmpty() && !sent.contains(item.digest()))
+                    .filter(item -> !sent.isEmpty() && !sent.containsKey(item.digest()))
                     .toList();
-            return pause(rows.size())
+            return Futures.all(sent.values(), topic.gives ? this::giveRegister : this::takeRegister)
+                    .thenCompose(stored -> pause(rows.size()))
                     .thenCompose(over -> inBatches(rest, DigestMessages.MAX_ROWS, this::sendRegisters));
         });
     }
 
-    private CompletableFuture<List<RegisterEntry>> takeRegisters(List<Item> wanted) {
-        Set<Digest> asked = wanted.stream().map(Item::digest).collect(Collectors.toSet());
-        return client.registers(wanted)
-                .thenApply(rows -> rows.stream()
-                        .filter(row -> asked.contains(row.digest()))
-                        .toList())
-                .thenCompose(
-                        rows -> registers.importRegisters(client.stage(), rows).thenApply(done -> {
-                            imported = imported.plus(done);
-                            return rows;
-                        }));
+    private CompletableFuture<Void> takeRegister(RegisterEntry row) {
+        return registers.take(client.stage(), row).thenAccept(this::count);
     }
 
-    private CompletableFuture<List<RegisterEntry>> giveRegisters(List<Item> wanted) {
-        return store.read(tables -> DigestServer.registers(tables, wanted))
-                .thenCompose(rows -> Futures.all(rows, this::giveRegister).thenApply(all -> rows));
+    private void count(ImportResult more) {
+        imported.accumulateAndGet(more, ImportResult::plus);
     }
 
     private CompletableFuture<Void> giveRegister(RegisterEntry row) {

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * 0 roots     list of (uint first partition | uint last)
  *   answer    list of (uint partition | digest), zeros left out
  * 1 cells     list of uint partition, at most 64
- *   answer    for each partition: long which of the 64 are not zero, bit 0 = cell 0 | those, by number
+ *   answer    list of (uint cell | digest), zeros left out
  * 2 items     list of uint cell of registers, ascending, at most 256 | item after
  *   answer    list of item, ascending, 16,384 unless they are the last ones
  * 3 registers list of item, at most 200
@@ -65,7 +65,7 @@ final class DigestMessages {
 
     /** Limit for chunks to verify, which an owner hashes within seconds. */
     static final int MAX_VERIFIED = 16;
-    /** Limit for requested cells, 64 KB of sums. */
+    /** Limit for requested cells, 78 KB of sums. */
     static final int MAX_PARTITIONS = 64;
 
     static final int MAX_CELLS = 256;
@@ -205,24 +205,6 @@ final class DigestMessages {
     }
 
     static Map<Integer, Digest> readSums(WireReader in) {
-        return ImmutableMap.copyOf(in.list(sum -> Map.entry(partition(sum), digest(sum))));
-    }
-
-    static void writeCells(WireWriter out, List<Digest> cells) {
-        long present = 0;
-        for (int number = 0; number < cells.size(); number++) {
-            present |= cells.get(number).isZero() ? 0 : 1L << number;
-        }
-        out.int64(present);
-        cells.stream().filter(cell -> !cell.isZero()).forEach(cell -> write(out, cell));
-    }
-
-    static List<Digest> readCells(WireReader in) {
-        long present = in.int64();
-        Digest[] cells = new Digest[DigestCell.PER_PARTITION];
-        for (int number = 0; number < cells.length; number++) {
-            cells[number] = (present >>> number & 1) == 1 ? digest(in) : Digest.ZERO;
-        }
-        return List.of(cells);
+        return ImmutableMap.copyOf(in.list(sum -> Map.entry(sum.uint(), digest(sum))));
     }
 }

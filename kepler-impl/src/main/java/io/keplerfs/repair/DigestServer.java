@@ -27,11 +27,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Answers the requests of a {@link DigestClient} from this node's store. Thread-safe. */
 record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch)
@@ -63,22 +65,22 @@ record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair refere
     private CompletableFuture<Void> answer(NodeId from, Request request) {
         WireReader in = request.in;
         return switch (request.question) {
-            case ROOTS -> {
-                BitSet partitions = DigestMessages.readPartitions(in);
-                yield read(request, tables -> roots(tables, request.kind, partitions))
-                        .thenAccept(roots -> DigestMessages.writeSums(request.out, roots));
-            }
-            case CELLS -> {
-                List<Integer> partitions = request.list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS);
-                yield read(request, tables -> cells(tables, request.kind, partitions))
-                        .thenAccept(all -> all.forEach(cells -> DigestMessages.writeCells(request.out, cells)));
-            }
+            case ROOTS -> answerRoots(request, DigestMessages.readPartitions(in));
+            case CELLS -> answerCells(request, request.list(DigestMessages::partition, DigestMessages.MAX_PARTITIONS));
             case ITEMS -> answerItems(request, request.cells(), Item.read(in));
             case REGISTERS -> answerRegisters(request, request.list(Item::read, DigestMessages.MAX_ROWS));
             case REFERENCES -> answerReferences(request, request.cells(), in.optional(DigestMessages::readReference));
             case OFFER -> answerOffer(request, from, request.list(ReferenceEntry::read, DigestMessages.MAX_ROWS));
             case VERIFY -> answerVerify(request, in.bool());
         };
+    }
+
+    private CompletableFuture<Void> answerRoots(Request request, BitSet partitions) {
+        return read(request, tables -> roots(tables, request.kind, partitions), DigestMessages::writeSums);
+    }
+
+    private CompletableFuture<Void> answerCells(Request request, List<Integer> partitions) {
+        return read(request, tables -> cells(tables, request.kind, partitions), DigestMessages::writeSums);
     }
 
     private CompletableFuture<Void> answerItems(Request request, List<DigestCell> cells, Item after) {
@@ -114,17 +116,19 @@ record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair refere
 
     private <T> CompletableFuture<Void> readList(
             Request request, Function<Store.Snapshot, List<T>> query, BiConsumer<T, WireWriter> write) {
-        return read(request, query).thenAccept(all -> request.out.list(all, (out, each) -> write.accept(each, out)));
+        return read(request, query, (out, all) -> out.list(all, (same, each) -> write.accept(each, out)));
     }
 
-    private <T> CompletableFuture<T> read(Request request, Function<Store.Snapshot, T> query) {
+    private <T> CompletableFuture<Void> read(
+            Request request, Function<Store.Snapshot, T> query, BiConsumer<WireWriter, T> write) {
         request.in.end();
         return store.read(tables -> {
-            if (request.kind == DigestKind.REGISTERS) {
-                requireStage(request.stage, tables);
-            }
-            return query.apply(tables);
-        });
+                    if (request.kind == DigestKind.REGISTERS) {
+                        requireStage(request.stage, tables);
+                    }
+                    return query.apply(tables);
+                })
+                .thenAccept(result -> write.accept(request.out, result));
     }
 
     private boolean requireStage(long stage, Store.Snapshot tables) {
@@ -134,8 +138,16 @@ record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair refere
         return true;
     }
 
-    private static List<List<Digest>> cells(Store.Snapshot tables, DigestKind kind, List<Integer> partitions) {
-        return partitions.stream().map(at -> tables.digestCells(kind, at)).toList();
+    /** The sums of those cells of the partitions that are not empty, by their index. */
+    static SortedMap<Integer, Digest> cells(Store.Snapshot tables, DigestKind kind, List<Integer> partitions) {
+        SortedMap<Integer, Digest> cells = new TreeMap<>();
+        for (int partition : partitions) {
+            List<Digest> sums = tables.digestCells(kind, partition);
+            IntStream.range(0, sums.size())
+                    .filter(number -> !sums.get(number).isZero())
+                    .forEach(number -> cells.put(new DigestCell(kind, partition, number).index(), sums.get(number)));
+        }
+        return cells;
     }
 
     /** The roots of those of the partitions that are not empty. */

@@ -42,20 +42,18 @@ public final class Drain {
         this.antiEntropy = antiEntropy;
         this.handover = handover;
         this.viewAdmin = viewAdmin;
-        node.rpc()
-                .answer(
-                        MessageKind.DRAIN_PROGRESS,
-                        (from, head, body) -> CompletableFuture.supplyAsync(this::progress, node.loop()::execute));
+        node.rpc().answer(MessageKind.DRAIN_PROGRESS, (from, head, body) -> progress());
     }
 
-    private Message progress() {
-        long left = node.isIn(stage) ? antiEntropy.lackingAtOwners() : NOT_DRAINING;
-        return new WireWriter().int64(left).toMessage();
+    private CompletableFuture<Message> progress() {
+        return CompletableFuture.supplyAsync(
+                        () -> node.isIn(stage) ? antiEntropy.lackingAtOwners() : NOT_DRAINING, node.loop()::execute)
+                .thenApply(left -> new WireWriter().int64(left).toMessage());
     }
 
     /** Begins if a view has settled in which this node drains. */
     void follow(Ownership now) {
-        if (now.stage() != stage && now.next().isEmpty() && node.isDraining(now.current())) {
+        if (now.stage() != stage && now.next().isEmpty() && now.current().isDraining(node.self())) {
             stage = now.stage();
             step(now, null);
         }

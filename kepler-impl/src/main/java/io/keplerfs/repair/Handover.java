@@ -8,7 +8,6 @@ import io.keplerfs.repair.DigestMessages.Lacking;
 import io.keplerfs.repair.DigestMessages.ReferenceEntry;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.spi.ChunkRow;
-import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Store;
@@ -28,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,10 +116,8 @@ public final class Handover {
     }
 
     private static List<DigestCell> usedCells(Store.Snapshot tables, int partition) {
-        List<Digest> sums = tables.digestCells(DigestKind.CHUNKS, partition);
-        return IntStream.range(0, sums.size())
-                .filter(number -> !sums.get(number).isZero())
-                .mapToObj(number -> new DigestCell(DigestKind.CHUNKS, partition, number))
+        return DigestServer.cells(tables, DigestKind.CHUNKS, List.of(partition)).keySet().stream()
+                .map(index -> DigestCell.at(DigestKind.CHUNKS, index))
                 .toList();
     }
 
@@ -164,8 +160,7 @@ public final class Handover {
         return loop.forEach(
                 Lists.partition(unreferenced, DigestMessages.MAX_VERIFIED),
                 rows -> verified(settled, rows, true)
-                        .thenCompose(safe ->
-                                store.collect(safe.stream().map(ChunkRow::id).toList())));
+                        .thenCompose(safe -> store.collect(Lists.transform(safe, ChunkRow::id))));
     }
 
     /** Those of the chunks of which the owners have good copies, or need none. Fails if the stage has ended. */

@@ -97,10 +97,10 @@ final class Pairing {
         beganMillis = loop.time().millis();
     }
 
-    void succeeded(DigestComparison comparison) {
+    void succeeded(DigestComparison comparison, boolean peerWasInformed) {
         ImportResult imported = comparison.imported();
         lacking = comparison.lacking();
-        equalSinceMillis = topic.gives || comparison.peerWasInformed() ? beganMillis : NEVER;
+        equalSinceMillis = topic.gives || peerWasInformed ? beganMillis : NEVER;
         demanded = false;
         doneInRound = true;
         compared = lacking.isEmpty() && (topic == Topic.TAKE_REGISTERS || imported.retry() == 0);

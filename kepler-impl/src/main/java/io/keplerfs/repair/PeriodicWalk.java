@@ -228,10 +228,7 @@ public abstract class PeriodicWalk<C> implements PausableJob {
     final void save() {
         savedNanos = loop.nanoTime();
         WireWriter out = new WireWriter().int64(round.startedMillis).int64(round.finishedMillis);
-        out.bool(round.running).bool(round.cursor != null);
-        if (round.cursor != null) {
-            writeCursor(out, round.cursor);
-        }
+        out.bool(round.running).optional(Optional.ofNullable(round.cursor), this::writeCursor);
         out.int64(round.items).int64(round.bytes).int64(round.found);
         out.int64(round.itemsBefore).int64(round.bytesBefore).bool(round.urgent);
         store.write(tables -> {

@@ -11,8 +11,6 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -49,16 +47,8 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
         }
     }
 
-    /** @param stage in which the rows were read. In a later one they are ignored. */
-    CompletableFuture<ImportResult> importRegisters(long stage, List<RegisterEntry> rows) {
-        List<CompletableFuture<ImportResult>> each = new ArrayList<>();
-        rows.forEach(row -> each.add(offer(stage, row)));
-        return CompletableFuture.allOf(each.toArray(CompletableFuture[]::new))
-                .thenApply(all ->
-                        each.stream().map(CompletableFuture::join).reduce(ImportResult.NOTHING, ImportResult::plus));
-    }
-
-    private CompletableFuture<ImportResult> offer(long stage, RegisterEntry row) {
+    /** @param stage in which the row was read. In a later one it is ignored */
+    CompletableFuture<ImportResult> take(long stage, RegisterEntry row) {
         RegisterValue value;
         try {
             value = RegisterValue.decode(row.value());

@@ -13,7 +13,6 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.Ownership;
 import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
 import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.BitSet;
@@ -81,10 +80,6 @@ public record RepairContext(
 
     boolean owns(View view, ChunkId chunk) {
         return owners(view, chunk).contains(self());
-    }
-
-    boolean isDraining(View view) {
-        return view.member(self()).filter(ViewMember::draining).isPresent();
     }
 
     /** Whether this stage is still the current one. */

@@ -5,7 +5,6 @@ import io.keplerfs.KeplerEvent.RepairProgress;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.repair.RepairControlMessages.Command;
-import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Store;
@@ -21,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,7 +53,7 @@ public final class RepairControlServer {
     private final Map<RepairJob, Reported> reported = new HashMap<>();
 
     private Store.Space space = new Store.Space(0, 0);
-    private SharedPartitions sharedWith = new SharedPartitions(0, Set.of(), 0, 0);
+    private SilentShare counted = new SilentShare(0, Set.of(), 0);
     private volatile RepairStatus latest;
 
     /**
@@ -62,26 +63,8 @@ public final class RepairControlServer {
      */
     private record Reported(JobProgress.State state, long nanos, boolean logged) {}
 
-    /** How many of this node's partitions have an owner that does not answer. Looks at thousands of partitions once. */
-    private record SharedPartitions(long epoch, Set<NodeId> silent, int shared, int own) {
-        static SharedPartitions count(View view, NodeId self, Set<NodeId> silent) {
-            Ring ring = view.ring();
-            int own = 0;
-            int shared = 0;
-            for (int partition = 0; partition < ring.partitions(); partition++) {
-                List<NodeId> owners = ring.owners(partition);
-                if (owners.contains(self)) {
-                    own++;
-                    shared += Collections.disjoint(owners, silent) ? 0 : 1;
-                }
-            }
-            return new SharedPartitions(view.epoch(), silent, shared, own);
-        }
-
-        long of(long chunks) {
-            return own == 0 ? 0 : (chunks * shared + own - 1) / own;
-        }
-    }
+    /** The share of this node's partitions that have a silent owner. It is kept, because there are thousands of partitions. */
+    private record SilentShare(long epoch, Set<NodeId> silent, double share) {}
 
     /**
      * Must be called before any message can arrive.
@@ -118,13 +101,16 @@ public final class RepairControlServer {
     }
 
     private RepairStatus status() {
+        Optional<View> view = node.views().ownership().map(Ownership::current);
         List<Backlog> backlog = node.queue().backlog();
         return new RepairStatus(
                 node.self(),
                 "",
                 jobs.stream().map(PausableJob::progress).toList(),
                 backlog,
-                Math.max(Backlog.shortChunks(backlog), chunksOfSilentOwners()),
+                Math.max(
+                        Backlog.shortChunks(backlog),
+                        view.map(this::chunksOfSilentOwners).orElse(0L)),
                 node.bandwidth().bytesPerSecond(),
                 space.trashBytes(),
                 space.unreferencedBytes());
@@ -134,20 +120,20 @@ public final class RepairControlServer {
      * Number of this node's chunks with an owner that does not answer. Nobody queues copies of them until that owner is evicted, and
      * in a small cluster it never is. Chunks are spread evenly, so the share of the partitions tells the number without a scan.
      */
-    private long chunksOfSilentOwners() {
-        Optional<View> view = node.views().ownership().map(Ownership::current);
-        Set<NodeId> silent = view.stream()
-                .flatMap(now -> now.owners().stream())
-                .filter(owner -> !node.rpc().reachable(owner))
-                .collect(Collectors.toSet());
+    private long chunksOfSilentOwners(View view) {
+        Set<NodeId> silent = new HashSet<>(view.owners());
+        silent.removeIf(node.rpc()::reachable);
         if (silent.isEmpty()) {
             return 0;
         }
-        if (!sharedWith.silent().equals(silent)
-                || sharedWith.epoch() != view.get().epoch()) {
-            sharedWith = SharedPartitions.count(view.get(), node.self(), silent);
+        if (!counted.silent().equals(silent) || counted.epoch() != view.epoch()) {
+            double share = IntStream.range(0, view.ring().partitions())
+                    .mapToObj(view.ring()::owners)
+                    .filter(owners -> owners.contains(node.self()))
+                    .collect(Collectors.averagingInt(owners -> Collections.disjoint(owners, silent) ? 0 : 1));
+            counted = new SilentShare(view.epoch(), silent, share);
         }
-        return sharedWith.of(node.store().usage().chunks());
+        return (long) Math.ceil(counted.share() * node.store().usage().chunks());
     }
 
     private void readSpace() {

@@ -102,7 +102,7 @@ public final class ClusterMerge {
 
     private void agree(ViewProposer.ViewEdit edit) {
         busy = true;
-        loop.when(proposer.request(edit, AGREE_TIMEOUT), (agreed, failure) -> {
+        loop.when(proposer.request(AGREE_TIMEOUT, edit), (agreed, failure) -> {
             busy = false;
             if (failure != null) {
                 log.info("two clusters have met and stay apart for now: {}", failure.getMessage());

@@ -215,26 +215,25 @@ public final class RegisterTransfer {
     private void take(NodeId old, long forStage, ShardPage page) {
         lastPageNanos = loop.nanoTime();
         // A late page must not bring back a file that was deleted and forgotten since.
-        loop.when(
-                store.write(tables -> views.isIn(forStage, tables) && merge(tables, page.rows())), (done, failure) -> {
-                    if (forStage != stage) {
-                        return;
-                    }
-                    if (!Boolean.TRUE.equals(done)) {
-                        pulling.remove(old);
-                    } else if (page.next().isPresent()) {
-                        cursors.put(old, page.next().get());
-                        pull(old, forStage);
-                    } else {
-                        merged.add(old);
-                        advance();
-                    }
-                });
+        loop.when(store.write(tables -> views.isIn(forStage, tables) && merge(tables, page)), (done, failure) -> {
+            if (forStage != stage) {
+                return;
+            }
+            if (!Boolean.TRUE.equals(done)) {
+                pulling.remove(old);
+            } else if (page.next().isPresent()) {
+                cursors.put(old, page.next().get());
+                pull(old, forStage);
+            } else {
+                merged.add(old);
+                advance();
+            }
+        });
     }
 
     @SuppressWarnings("ReferenceEquality") // the row itself comes back when there is nothing to learn
-    private static boolean merge(Store.Transaction tables, List<RegisterRow> rows) {
-        for (RegisterRow theirs : rows) {
+    private static boolean merge(Store.Transaction tables, ShardPage page) {
+        for (RegisterRow theirs : page.rows()) {
             RegisterRow mine = tables.register(theirs.key());
             RegisterRow merged = Acceptor.merge(mine, theirs);
             if (merged != mine) {

@@ -132,6 +132,10 @@ public record View(
         return isBridge ? owners.stream().map(List::of).toList() : List.of(owners);
     }
 
+    public boolean isDraining(NodeId node) {
+        return member(node).filter(ViewMember::draining).isPresent();
+    }
+
     public boolean has(NodeId node) {
         return member(node).isPresent();
     }

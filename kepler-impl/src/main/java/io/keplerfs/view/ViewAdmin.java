@@ -38,16 +38,14 @@ public record ViewAdmin(
      */
     public CompletableFuture<View> drain(NodeId node) {
         Objects.requireNonNull(node, "node");
-        return proposer.request(current -> drained(current, node), TIMEOUT);
-    }
-
-    private View drained(View current, NodeId node) throws PreconditionFailedException {
-        if (current.departed().contains(node) && !current.has(node)) {
-            return current;
-        }
-        ViewMember member = required(current, node);
-        requireEnoughWithout(member, current, "drained");
-        return current.successor(draining(current, node, true));
+        return proposer.request(TIMEOUT, current -> {
+            if (current.departed().contains(node) && !current.has(node)) {
+                return current;
+            }
+            ViewMember member = required(current, node);
+            requireEnoughWithout(member, current, "drained");
+            return current.successor(draining(current, node, true));
+        });
     }
 
     /**
@@ -71,13 +69,11 @@ public record ViewAdmin(
     /** Makes a draining member an owner again, or lets a removed member join again. Completes when the view is agreed. */
     public CompletableFuture<View> cancelDrain(NodeId node) {
         Objects.requireNonNull(node, "node");
-        return proposer.request(
-                current -> current.successor(
-                        draining(current, node, false),
-                        current.departed().stream()
-                                .filter(id -> !id.equals(node))
-                                .toList()),
-                TIMEOUT);
+        return proposer.request(TIMEOUT, current -> {
+            List<NodeId> departed = new ArrayList<>(current.departed());
+            departed.removeIf(node::equals);
+            return current.successor(draining(current, node, false), departed);
+        });
     }
 
     /**
@@ -86,18 +82,14 @@ public record ViewAdmin(
      * must ask again.
      */
     public CompletableFuture<View> removeDrained(NodeId node, View verified) {
-        return proposer.request(
-                current -> {
-                    boolean stillAsked =
-                            current.member(node).filter(ViewMember::draining).isPresent();
-                    if (!stillAsked || current.epoch() != verified.epoch()) {
-                        return current;
-                    }
-                    List<NodeId> departed = new ArrayList<>(current.departed());
-                    departed.add(node);
-                    return current.successor(without(current, node), departed);
-                },
-                TIMEOUT);
+        return proposer.request(TIMEOUT, current -> {
+            if (!current.isDraining(node) || current.epoch() != verified.epoch()) {
+                return current;
+            }
+            List<NodeId> departed = new ArrayList<>(current.departed());
+            departed.add(node);
+            return current.successor(without(current, node), departed);
+        });
     }
 
     /**
@@ -106,7 +98,7 @@ public record ViewAdmin(
      */
     public CompletableFuture<View> evict(NodeId node) {
         Objects.requireNonNull(node, "node");
-        return proposer.request(current -> current.has(node) ? evicted(current, node) : current, TIMEOUT);
+        return proposer.request(TIMEOUT, current -> current.has(node) ? evicted(current, node) : current);
     }
 
     private View evicted(View current, NodeId node) throws PreconditionFailedException {

@@ -163,13 +163,7 @@ final class ViewGossip {
     }
 
     private CompletableFuture<Offer> learnFrom(NodeId peer, WireWriter request) {
-        return rpc.ask(peer, request, TIMEOUT, Offer::read)
-                .thenApplyAsync(
-                        told -> {
-                            learn(told);
-                            return told;
-                        },
-                        loop::execute);
+        return rpc.ask(peer, request, TIMEOUT, Offer::read).thenApplyAsync(this::learn, loop::execute);
     }
 
     /** Asks a peer what it knows, without merging that. Fails if the peer does not answer. Thread-safe. */
@@ -205,7 +199,7 @@ final class ViewGossip {
                 .optional(known.filter(now -> withViews), (writer, now) -> now.write(writer));
     }
 
-    private void learn(Offer offer) {
+    private Offer learn(Offer offer) {
         if (isOfThisCluster(offer)) {
             loop.time().advanceTo(offer.clusterMillis());
             Optional.ofNullable(offer.ownership())
@@ -214,6 +208,7 @@ final class ViewGossip {
                             .map(mine -> mine.withSynced(offer.synced())))
                     .ifPresent(views::learn);
         }
+        return offer;
     }
 
     private boolean isOfThisCluster(Offer offer) {

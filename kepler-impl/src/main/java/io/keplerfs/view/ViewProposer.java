@@ -108,7 +108,7 @@ public final class ViewProposer {
      *     is not allowed, and with {@link UnavailableException} if no view was agreed in time. It may still be agreed
      *     later, so a retry is safe
      */
-    CompletableFuture<View> request(ViewEdit edit, Duration timeout) {
+    CompletableFuture<View> request(Duration timeout, ViewEdit edit) {
         CompletableFuture<View> done = new CompletableFuture<>();
         loop.execute(() -> {
             edits.add(new PendingEdit(edit, done, loop.nanoTime() + timeout.toNanos()));
