@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
+import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -161,10 +162,10 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     private CompletableFuture<Void> removeIfEmpty(String name, VersionId version) {
         return services.lister
                 .list(name, ListOptions.prefix("").withPageSize(1))
-                .thenCompose(page -> page.files().isEmpty()
+                .thenApply(page -> page.files().stream().map(FileInfo::key).findFirst())
+                .thenCompose(key -> key.isEmpty()
                         ? node.read(tables -> undelivered(tables, name))
-                        : CompletableFuture.completedFuture(
-                                Optional.of(page.files().get(0).key())))
+                        : CompletableFuture.completedFuture(key))
                 .thenCompose(key -> key.isEmpty()
                         ? removeEmpty(name, version)
                         : failedFuture(new PreconditionFailedException("bucket '" + name

@@ -7,7 +7,6 @@ import io.keplerfs.view.Views;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Tells whether a fast write is older than this node's present membership. A tombstone is removed only after every member has
@@ -37,11 +36,10 @@ record FastWriteAgeCheck(NodeContext node) {
     }
 
     /** The epoch in which this node had joined when it took the write. Empty if it has rejoined and written since. */
-    static OptionalLong since(Store.Snapshot tables, RegisterValue written) {
+    static Optional<Long> since(Store.Snapshot tables, RegisterValue written) {
         return FirstWrite.of(tables)
-                .filter(first -> first.firstStamp() <= written.time())
-                .map(first -> OptionalLong.of(first.since()))
-                .orElse(OptionalLong.empty());
+                .filter(first -> first.firstStamp <= written.time())
+                .map(FirstWrite::since);
     }
 
     /**
@@ -50,7 +48,7 @@ record FastWriteAgeCheck(NodeContext node) {
      *
      * @param since see {@link #since}
      */
-    boolean mayHideDelete(OptionalLong since, RegisterValue written) {
+    boolean mayHideDelete(Optional<Long> since, RegisterValue written) {
         return mayHideDelete(node, written.millis()) && (since.isEmpty() || !since.equals(memberSince()));
     }
 
@@ -59,12 +57,10 @@ record FastWriteAgeCheck(NodeContext node) {
         return node.nowMillis() - millis > node.limits().tombstoneRetention().toMillis() / 2;
     }
 
-    private OptionalLong memberSince() {
+    private Optional<Long> memberSince() {
         return node.views()
                 .ownership()
                 .flatMap(known -> known.member(node.rpc().self()))
-                .map(ViewMember::joinedEpoch)
-                .map(OptionalLong::of)
-                .orElse(OptionalLong.empty());
+                .map(ViewMember::joinedEpoch);
     }
 }

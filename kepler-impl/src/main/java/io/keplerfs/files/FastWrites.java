@@ -30,7 +30,6 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -58,6 +57,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FastWrites {
     private static final String INTENT = "intent";
+    private static final String MUST_BE_KEPT = "the current version must be kept as a conflict first";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** A first delivery within this time was not held up. An ordinary put may wait as long for a slow owner. */
     private static final Duration AT_ONCE = Duration.ofSeconds(2);
@@ -94,12 +94,12 @@ final class FastWrites {
     private record Attempt(
             PendingWriteRow pending,
             RegisterValue value,
-            OptionalLong since,
+            Optional<Long> since,
             Optional<FormerClusterRules> former,
             boolean firstTry) {
         static Attempt of(NodeContext node, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
             RegisterValue value = RegisterValue.decode(pending.value());
-            OptionalLong since = FastWriteAgeCheck.since(tables, value);
+            Optional<Long> since = FastWriteAgeCheck.since(tables, value);
             return new Attempt(pending, value, since, FormerClusterRules.of(node, tables, value), task.attempts() == 0);
         }
 
@@ -170,7 +170,7 @@ final class FastWrites {
                 List<RegisterValue.PastWrite> known = known(tables, key, latestKnown(unrelated, isRetry));
                 RegisterValue value =
                         new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
-                removeOverwritten(tables, key, pending -> isAmong(known, pending.id()));
+                removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
                 uploads.add(value);
                 takenJustNow.add(version);
                 FastWriteAgeCheck.note(tables, ballot.time());
@@ -262,10 +262,6 @@ final class FastWrites {
         }
     }
 
-    private static boolean isAmong(List<RegisterValue.PastWrite> versions, VersionId id) {
-        return versions.stream().anyMatch(version -> version.id().equals(id));
-    }
-
     /** A disk that fails at its commit may have stored the write all the same. A restart will show it. */
     private static IndeterminateException mayBeStored(VersionId version, @Nullable Throwable failure) {
         return new IndeterminateException(
@@ -323,7 +319,7 @@ final class FastWrites {
             }
             RegisterValue current = refused.current();
             CompletableFuture<Void> dropped = dropIfOverwritten(key, kept, current);
-            if (!refused.reason().equals(mustBeKept(current))) {
+            if (!refused.reason().equals(MUST_BE_KEPT)) {
                 return dropped.thenApply(ended -> outcome);
             }
             return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
@@ -367,11 +363,11 @@ final class FastWrites {
                 .map(rules -> rules.decide(written, current))
                 .orElseGet(() -> decide(written, attempt.since(), current));
         return decision instanceof Change.Write && !kept.contains(current.id()) && wouldLose(attempt, current)
-                ? new Change.Refuse(mustBeKept(current))
+                ? new Change.Refuse(MUST_BE_KEPT)
                 : decision;
     }
 
-    private Change.Decision decide(RegisterValue written, OptionalLong since, RegisterValue current) {
+    private Change.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {
         if (Manifest.follows(current, written)) {
             return new Change.Refuse("superseded by " + current.id());
         } else if (current.isNone() && membershipCheck.mayHideDelete(since, written)) {
@@ -383,21 +379,13 @@ final class FastWrites {
         return new Change.Write(written.payload(), false);
     }
 
-    private static String mustBeKept(RegisterValue current) {
-        return "it would replace version " + current.id() + ", which must be kept as a conflict first";
-    }
-
     /** Whether the delivery would replace a version with content that its writer did not know. */
     private boolean wouldLose(Attempt attempt, RegisterValue current) {
         boolean atOnce =
                 attempt.firstTry() && takenJustNow.contains(attempt.pending().id());
-        return !current.absent() && !atOnce && !knows(attempt, current);
-    }
-
-    /** Whether the writer knew this version, or this node took the write after it. */
-    private boolean knows(Attempt attempt, RegisterValue version) {
-        return recentOverwrites.contains(version.id())
-                || isAmong(attempt.value().ancestors(), version.id());
+        // The writer knew this version, or this node took the write after it.
+        boolean known = attempt.value.descendsFrom(current.id()) || recentOverwrites.contains(current.id());
+        return !current.absent() && !atOnce && !known;
     }
 
     private CompletableFuture<Void> finish(Attempt attempt, ChangeResult outcome) {

@@ -44,24 +44,24 @@ record Lister(NodeContext node, BucketCatalog buckets) {
 
     private CompletableFuture<ListPage> fill(
             String bucket, BucketRecord record, ListOptions options, ListingPageBuilder page, String after) {
-        return entries(bucket, record, options, after, options.pageSize() + 1).thenCompose(found -> {
-            String last = after;
+        Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+        int limit = options.pageSize() + 1;
+        CompletableFuture<ListResult> listed = options.consistency() == Consistency.LOCAL
+                ? node.read(tables -> local(tables, bucket, record, fold, after, limit))
+                : node.list(bucket, record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);
+        return listed.thenCompose(found -> {
             for (ListResult.Entry entry : found.entries()) {
                 page.add(entry.key(), () -> Manifest.listed(new RegisterKey(bucket, 0, entry.key()), entry.value()));
-                last = entry.key();
             }
             return page.isFull() || !found.more()
                     ? CompletableFuture.completedFuture(page.page())
-                    : fill(bucket, record, options, page, page.resumeAfter(last));
+                    : fill(
+                            bucket,
+                            record,
+                            options,
+                            page,
+                            page.resumeAfter(found.next().orElseThrow()));
         });
-    }
-
-    private CompletableFuture<ListResult> entries(
-            String bucket, BucketRecord record, ListOptions options, String after, int limit) {
-        Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
-        return options.consistency() == Consistency.LOCAL
-                ? node.read(tables -> local(tables, bucket, record, fold, after, limit))
-                : node.list(bucket, record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** Lists what this node has: its own copies and its pending writes. */

@@ -33,25 +33,22 @@ record ReleaseTask(
     private static final Duration LONGEST_DELIVERY = Duration.ofSeconds(30);
 
     static QueueRow replaced(ReplicationQueue queue, RegisterKey file, VersionId version, Manifest manifest) {
-        ReleaseTask task = new ReleaseTask(file, manifest.upload(), version, 0, ChunkOwners.partitionsOf(manifest));
-        return queue.ownTask(REPLACED, task.toBytes(), "version replaced");
+        return queue.ownTask(REPLACED, id(file, version, manifest, 0), "version replaced");
     }
 
     static QueueRow ended(
             ReplicationQueue queue, RegisterKey file, VersionId version, Manifest manifest, long nowMillis) {
-        long notBefore = nowMillis + LONGEST_DELIVERY.toMillis();
-        ReleaseTask task =
-                new ReleaseTask(file, manifest.upload(), version, notBefore, ChunkOwners.partitionsOf(manifest));
-        return queue.ownTask(ENDED, task.toBytes(), "upload may not be needed").delayedBy(LONGEST_DELIVERY);
+        byte[] id = id(file, version, manifest, nowMillis + LONGEST_DELIVERY.toMillis());
+        return queue.ownTask(ENDED, id, "upload may not be needed").delayedBy(LONGEST_DELIVERY);
     }
 
-    private byte[] toBytes() {
+    private static byte[] id(RegisterKey file, VersionId version, Manifest manifest, long notBeforeMillis) {
         return new WireWriter()
                 .register(file)
-                .version(upload)
+                .version(manifest.upload())
                 .version(version)
                 .int64(notBeforeMillis)
-                .list(partitions, WireWriter::uint)
+                .list(ChunkOwners.partitionsOf(manifest), WireWriter::uint)
                 .toBytes();
     }
 

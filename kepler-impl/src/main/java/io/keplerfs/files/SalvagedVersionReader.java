@@ -99,11 +99,10 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
         private Iterator<ChunkRef> page = Collections.emptyIterator();
         private ByteBuffer data = ByteBuffer.allocate(0);
 
-        private long left;
+        private long left = live().sizeBytes();
 
         Content(Function<ChunkId, Optional<ByteBuffer>> chunks) {
             this.chunks = chunks;
-            this.left = live().sizeBytes();
         }
 
         @Override

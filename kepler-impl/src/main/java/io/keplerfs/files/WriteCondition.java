@@ -71,7 +71,7 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
             return Change.overwriteWith(manifest.toBytes());
         }
         return current ->
-                decide(current, write(manifest.withToken(highestToken(current)).toBytes(), false));
+                decide(current, manifest.withToken(highestToken(current)).toBytes(), false);
     }
 
     /**
@@ -83,12 +83,8 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
     Change delete(WriteTime now, AtomicBoolean existed) {
         return current -> {
             existed.set(!current.absent());
-            return decide(current, write(Manifest.tombstone(highestToken(current), now), true));
+            return decide(current, Manifest.tombstone(highestToken(current), now), true);
         };
-    }
-
-    private Change.Write write(byte[] payload, boolean tombstone) {
-        return new Change.Write(payload, tombstone, token.orElse(0));
     }
 
     private OptionalLong highestToken(RegisterValue current) {
@@ -96,7 +92,8 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
         return stored.isPresent() && (token.isEmpty() || stored.getAsLong() > token.getAsLong()) ? stored : token;
     }
 
-    private Change.Decision decide(RegisterValue current, Change.Write write) {
+    private Change.Decision decide(RegisterValue current, byte[] payload, boolean tombstone) {
+        Change.Write write = new Change.Write(payload, tombstone, token.orElse(0));
         return violatedBy(current).<Change.Decision>map(Change.Refuse::new).orElse(write);
     }
 }

@@ -63,12 +63,7 @@ public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, Repl
             return change(request, prepare.key(), row -> Acceptor.prepare(row, prepare.ballot(), prepare.write()));
         } else if (request instanceof Accept accept) {
             RegisterValue value = RegisterValue.decode(accept.value());
-            return change(
-                    request,
-                    accept.key(),
-                    row -> grows(row, accept) && !store.usage().hasRoomForCopy(accept.value().length)
-                            ? Acceptor.Step.none(row, noRoom())
-                            : Acceptor.accept(row, accept.ballot(), accept.next(), value, accept.value()));
+            return change(request, accept.key(), row -> acceptIfRoom(row, accept, value));
         } else if (request instanceof Query query) {
             RegisterKey key = query.key();
             return look(request, key.bucket(), tables -> Acceptor.query(tables.register(key), query.withValue()));
@@ -78,18 +73,19 @@ public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, Repl
     }
 
     /**
-     * Whether the accept takes more space than a full disk has left for it. Small values are accepted even then,
+     * Refuses a value that takes more space than a full disk has left for it. Small values are accepted even then,
      * because deletes give space back and leases must go on. Coordinators refuse large values earlier.
      */
-    private static boolean grows(RegisterRow row, Accept accept) {
-        return accept.value().length > Math.max(SMALL_BYTES, row.value().length)
+    private Acceptor.Step acceptIfRoom(RegisterRow row, Accept accept, RegisterValue value) {
+        int bytes = accept.value().length;
+        boolean grows = bytes > Math.max(SMALL_BYTES, row.value().length)
                 && !accept.key().bucket().equals(OwnerLookup.VIEW_BUCKET);
-    }
-
-    private Unfit noRoom() {
+        if (!grows || store.usage().hasRoomForCopy(bytes)) {
+            return Acceptor.accept(row, accept.ballot(), accept.next(), value, accept.value());
+        }
         Store.Usage usage = store.usage();
-        return new Unfit(
-                "disk full: " + usage.freeBytes() + " bytes free, " + usage.reserveBytes() + " reserved for deletes");
+        String room = usage.freeBytes() + " bytes free, " + usage.reserveBytes() + " reserved for deletes";
+        return Acceptor.Step.none(row, new Unfit("disk full: " + room));
     }
 
     /** Refusals are written like promises, because what they report must be durable too. */

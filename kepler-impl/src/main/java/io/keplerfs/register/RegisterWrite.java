@@ -245,13 +245,12 @@ final class RegisterWrite {
         boolean retried = mayHaveBeenAccepted() && plantedBug != PlantedRegisterBug.RETRY_WITHOUT_MEMORY;
         boolean happened = chosen || fate == Fate.CURRENT || fate == Fate.SUPERSEDED;
         if (retried && happened) {
-            boolean superseded = fate != Fate.CURRENT;
-            finish(round, ballot, current, superseded);
+            finish(round, ballot, current, fate != Fate.CURRENT);
         } else if (retried && fate == Fate.PERHAPS && !task.goesOnInDoubt()) {
             result.complete(new ChangeResult.Indeterminate(
                     describe() + ": an earlier attempt may have been accepted and overwritten since: " + round));
         } else {
-            decide(round, ballot, current, isAgreed(round));
+            decide(round, ballot, current);
         }
     }
 
@@ -312,13 +311,17 @@ final class RegisterWrite {
         });
     }
 
-    private void decide(Round round, Ballot ballot, RegisterValue current, boolean agreed) {
+    private void decide(Round round, Ballot ballot, RegisterValue current) {
         Change.Decision decision = task.change().apply(current);
         // A value on which a majority agrees is chosen and need not be finished. The exception is an earlier attempt of
         // this write that may still surface. Only a newer ballot at a majority rules that out.
-        boolean certain = agreed && !mayHaveBeenAccepted();
-        if (decision instanceof Change.Write write) {
-            write(round, ballot, current, write);
+        boolean certain = isAgreed(round) && !mayHaveBeenAccepted();
+        if (decision instanceof Change.Write && current.time() >= ballot.time()) {
+            // Two nodes wrote in the same tick. Another ballot keeps the order of versions strict.
+            clock.observe(current.time());
+            retryNow("another node wrote a version in the same tick");
+        } else if (decision instanceof Change.Write write) {
+            send(round.ownerSets(), ballot, successor(current, ballot, write), this::retryLater);
         } else if (decision instanceof Change.Refuse refuse) {
             ChangeResult refused = new ChangeResult.Refused(refuse.reason(), current);
             if (certain || plantedBug == PlantedRegisterBug.REFUSE_WITHOUT_FINISHING) {
@@ -331,16 +334,6 @@ final class RegisterWrite {
         } else {
             finish(round, ballot, current, false);
         }
-    }
-
-    private void write(Round round, Ballot ballot, RegisterValue current, Change.Write write) {
-        if (current.time() >= ballot.time()) {
-            // Two nodes wrote in the same tick. Another ballot keeps the order of versions strict.
-            clock.observe(current.time());
-            retryNow("another node wrote a version in the same tick");
-            return;
-        }
-        send(round.ownerSets(), ballot, successor(current, ballot, write), this::retryLater);
     }
 
     private RegisterValue successor(RegisterValue current, Ballot ballot, Change.Write write) {
@@ -401,7 +394,7 @@ final class RegisterWrite {
             Consumer<Round> won,
             Consumer<Round> lost) {
         Round round = newRound(ownerSets, Accepted.class, byAll ? Round::isComplete : Round::won, decided -> {
-            boolean isWon = byAll ? decided.wonByAll() : decided.won();
+            boolean isWon = byAll ? decided.unacked().isEmpty() : decided.won();
             (isWon ? won : lost).accept(decided);
         });
         Accept request = new Accept(ownerSets.stage(), task.key(), ballot, value.encode(), next);

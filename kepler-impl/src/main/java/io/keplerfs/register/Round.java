@@ -101,10 +101,6 @@ final class Round {
         return ownerSets.isMajority(agreed.keySet());
     }
 
-    boolean wonByAll() {
-        return agreed.keySet().containsAll(ownerSets.owners());
-    }
-
     /** Whether every owner has answered or timed out. */
     boolean isComplete() {
         return waiting.isEmpty();

@@ -1,5 +1,6 @@
 package io.keplerfs.register;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.rpc.MessageKind;
@@ -14,7 +15,6 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -137,22 +138,13 @@ public record TombstoneRemovalRpc(
 
     private CompletableFuture<Map<NodeId, Vote>> ask(
             List<Tombstone> tombstones, long stage, boolean remove, Collection<NodeId> members, Duration timeout) {
-        byte[] request = MessageKind.TOMBSTONES
-                .request()
-                .int64(stage)
-                .bool(remove)
-                .list(
-                        tombstones,
-                        (out, tombstone) -> out.register(tombstone.key()).ballot(tombstone.accepted()))
-                .toBytes();
-        Map<NodeId, Vote> votes = new TreeMap<>();
-        return Futures.all(
-                        members,
-                        member -> loop.onLoop(
-                                        rpc.call(member, Lane.CONTROL, Message.of(ByteBuffer.wrap(request)), timeout))
-                                .handle((answer, silent) -> votes.put(
-                                        member, answer == null ? Vote.NONE : read(member, answer, tombstones.size()))))
-                .thenApply(all -> votes);
+        WireWriter request = MessageKind.TOMBSTONES.request().int64(stage).bool(remove);
+        request.list(tombstones, (out, one) -> out.register(one.key).ballot(one.accepted));
+        Map<NodeId, Vote> votes = new TreeMap<>(Maps.toMap(members, silent -> Vote.NONE));
+        Function<NodeId, CompletableFuture<?>> ask =
+                member -> loop.onLoop(rpc.call(member, Lane.CONTROL, request.toMessage(), timeout))
+                        .thenAccept(answer -> votes.put(member, read(member, answer, tombstones.size())));
+        return Futures.all(members, ask).handle((all, someAreSilent) -> votes);
     }
 
     private List<Tombstone> agreed(List<Tombstone> tombstones, Collection<Vote> votes) {

@@ -15,6 +15,7 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.view.Ownership;
 import io.keplerfs.view.Views;
 import io.keplerfs.wire.LentBuffer;
 import io.keplerfs.wire.WireReader;
@@ -184,34 +185,25 @@ public final class ChunkHandoff {
      * <p>The bandwidth is taken after the fetch. Otherwise a chunk whose sources are away would cost the others their turn.
      */
     private CompletableFuture<Void> send(QueueRow task, ChunkRef chunk, Pin pin) {
-        return views.ownership()
-                .map(ownership -> withTimeout("the fetch", fetcher.fetchForCopy(chunk, pin, task.target(), ownership)))
-                .orElseGet(() -> failedFuture(new IllegalStateException("no view yet")))
-                .thenCompose(copy -> awaitBandwidth(task, chunk)
-                        .thenCompose(
-                                permitted -> withTimeout("the put", putAndRelease(task.target(), chunk, copy.bytes())))
-                        .thenRun(() -> count(copy.source(), task.target(), chunk)))
+        Ownership ownership = views.ownership().orElseThrow(() -> new IllegalStateException("no view yet"));
+        return loop.withTimeout(LONGEST_STEP, "the fetch", fetcher.fetchForCopy(chunk, pin, task.target(), ownership))
+                .thenComposeAsync(
+                        copy -> bandwidth
+                                .take(task.priority(), chunk.sizeBytes())
+                                .thenCompose(permitted -> putAndRelease(task.target(), chunk, copy)),
+                        loop::execute)
                 .exceptionallyCompose(Futures.fallback(CorruptFileException.class, null))
                 // A retry costs as much as this try. So the failure gets a type after which the queue's pauses grow.
                 .exceptionallyCompose(failure -> failedFuture(new IllegalStateException(
                         "chunk " + chunk.id() + " could not be copied to " + task.target() + ": " + failure, failure)));
     }
 
-    /** Returns a copy of the future, because the call still reads the buffer after a timeout has ended that copy. */
-    private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, LentBuffer buffer) {
-        return client.put(target, chunk.id(), Optional.empty(), buffer.bytes())
-                .whenComplete((done, failure) -> buffer.release())
-                .copy();
-    }
-
-    private <T> CompletableFuture<T> withTimeout(String what, CompletableFuture<T> step) {
-        return loop.withTimeout(LONGEST_STEP, what, step);
-    }
-
-    private CompletableFuture<Void> awaitBandwidth(QueueRow task, ChunkRef chunk) {
-        CompletableFuture<Void> permitted = new CompletableFuture<>();
-        loop.execute(() -> bandwidth.take(task.priority(), chunk.sizeBytes()).thenAccept(permitted::complete));
-        return permitted;
+    /** The timeout ends only a later stage, because the call still reads the buffer after it. */
+    private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, ChunkFetcher.Copy copy) {
+        LentBuffer buffer = copy.bytes();
+        CompletableFuture<Void> put = client.put(target, chunk.id(), Optional.empty(), buffer.bytes())
+                .whenComplete((done, failure) -> buffer.release());
+        return loop.withTimeout(LONGEST_STEP, "the put", put.thenRun(() -> count(copy.source(), target, chunk)));
     }
 
     private void count(NodeId source, NodeId target, ChunkRef chunk) {
