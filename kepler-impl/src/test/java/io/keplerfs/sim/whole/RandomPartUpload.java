@@ -10,6 +10,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.ClusterTime;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.VersionId;
@@ -38,6 +39,8 @@ final class RandomPartUpload {
     private final PutOptions options;
     private final Map<VersionId, FileInfo> answers = new TreeMap<>();
     private Throwable failure = new UnavailableException("the upload was given up");
+    private long begunMillis = Long.MAX_VALUE;
+    private long latestMillis;
     private boolean inDoubt;
     private boolean aborted;
     private String id = "";
@@ -111,11 +114,17 @@ final class RandomPartUpload {
             Throwable cause = Objects.requireNonNull(CompletionFailures.unwrap(thrown));
             boolean mayPass = cause instanceof IndeterminateException || cause instanceof UnavailableException;
             inDoubt |= writesFile && cause instanceof IndeterminateException;
-            if (!mayPass && !(aborted && cause instanceof NotFoundException)) {
+            if (!mayPass && !((aborted || mayHaveExpired()) && cause instanceof NotFoundException)) {
                 failure = cause;
             }
             return mayPass && tries > 1 ? repeat(tries - 1, writesFile, step) : failedFuture(cause);
         });
+    }
+
+    /** A node that restarts with a wrong clock moves the cluster's time by hours, which are months here. */
+    private boolean mayHaveExpired() {
+        return latestMillis - begunMillis
+                >= WholeSimulation.AGES.upload().multipliedBy(7).toMillis();
     }
 
     private <T> CompletableFuture<T> onSomeNode(Function<Bucket, CompletableFuture<T>> step) {
@@ -123,9 +132,11 @@ final class RandomPartUpload {
         if (node.isEmpty() || world.isOver()) {
             return failedFuture(new UnavailableException("no node takes the call"));
         }
+        ClusterTime time = node.get().life().time();
+        begunMillis = Math.min(begunMillis, time.millis());
         CompletableFuture<T> call = step.apply(node.get().cluster().bucket(WholeSimulation.BUCKET));
         failIfDead(node.get().life(), call);
-        return call;
+        return call.whenComplete((answer, failed) -> latestMillis = Math.max(latestMillis, time.millis()));
     }
 
     private void failIfDead(SimProcess process, CompletableFuture<?> call) {
