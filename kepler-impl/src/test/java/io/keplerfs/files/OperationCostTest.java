@@ -13,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Maps;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork;
+import io.keplerfs.spi.RegisterRow;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,21 @@ class OperationCostTest {
     private static void assertRequests(OperationCosts.Cost cost, int reads, Map<MessageKind, Integer> others) {
         assertThat(cost.requests().getOrDefault(QUERY, 0)).isBetween(2 * reads, 4 * reads);
         assertThat(Maps.filterKeys(cost.requests(), kind -> kind != QUERY)).isEqualTo(others);
+    }
+
+    @Test
+    void aListingReadsNoMoreOfASmallFileThanOfAnEmptyOne() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.put(1, "a", new byte[0]);
+        cluster.put(1, "b", new byte[10]);
+
+        List<RegisterRow> rows = cluster.look(1, tables -> tables.registersAfter(null, 100)).stream()
+                .filter(row -> BucketRecord.holdsManifest(row.key()))
+                .toList();
+
+        assertThat(rows).hasSize(2);
+        assertThat(rows.get(0).value().length).isNotEqualTo(rows.get(1).value().length);
+        assertThat(rows.get(0).listedBytes()).isPositive().isEqualTo(rows.get(1).listedBytes());
     }
 
     @Test
