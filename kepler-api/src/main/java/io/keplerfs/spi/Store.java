@@ -357,8 +357,8 @@ public interface Store extends AutoCloseable {
         /** Whether there is a task of this kind, due or not. One lookup. */
         boolean isQueued(String kind);
 
-        /** Whether there is a task with the same kind, id and target. */
-        boolean hasTask(QueueRow task);
+        /** The task with the same kind, id and target. */
+        Optional<QueueRow> task(QueueRow like);
 
         /** Number of tasks that copy a chunk to one of these nodes, due or not. Stops counting at {@code most}. */
         long copiesQueued(Set<NodeId> targets, long most);

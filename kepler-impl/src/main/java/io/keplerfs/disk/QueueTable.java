@@ -81,9 +81,9 @@ interface QueueTable extends SqlTable {
     }
 
     @Override
-    default boolean hasTask(QueueRow task) {
-        String query = "SELECT count(*) FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
-        return sql().number(query, task.kind(), task.id(), task.target()) > 0;
+    default Optional<QueueRow> task(QueueRow like) {
+        String query = "SELECT " + COLUMNS + " FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
+        return sql().first(query, QueueTable::fromRow, like.kind(), like.id(), like.target());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
@@ -27,8 +28,23 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     }
 
     private CompletableFuture<Verdict> ask(Pin pin) {
+        return registerOf(pin).thenCompose(key -> read(key, pin.upload()));
+    }
+
+    private CompletableFuture<RegisterKey> registerOf(Pin pin) {
         return buckets.requireEvenDeleted(pin.bucket(), TIMEOUT)
-                .thenCompose(bucket -> read(bucket.registerOf(pin.bucket(), pin.key()), pin.upload()));
+                .thenApply(bucket -> bucket.registerOf(pin.bucket(), pin.key()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isUnused(Pin pin) {
+        return registerOf(pin)
+                .thenCompose(key -> node.readRegister(key).thenCompose(found -> uses(key, found.value(), pin.upload())))
+                .thenApply(used -> !used);
+    }
+
+    private CompletableFuture<Boolean> uses(RegisterKey key, RegisterValue current, VersionId upload) {
+        return Manifest.isOf(current, upload) ? completedFuture(true) : conflicts.keepsUpload(key, upload);
     }
 
     /** Most uploads are needed, and a read proves that without an fsync. */
@@ -41,9 +57,7 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
         var window = UploadIdGenerator.sealBallots(upload, node.limits().longestUpload(), node.nowMillis());
         return node.resolve(key, upload, window)
-                .thenCompose(resolved -> Manifest.isOf(resolved.current(), upload)
-                        ? completedFuture(true)
-                        : conflicts.keepsUpload(key, upload))
+                .thenCompose(resolved -> uses(key, resolved.current(), upload))
                 .thenApply(needed -> needed ? Verdict.NEEDED : Verdict.NOT_NEEDED);
     }
 

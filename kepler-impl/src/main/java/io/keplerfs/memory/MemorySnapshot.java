@@ -242,8 +242,8 @@ class MemorySnapshot implements Store.Snapshot {
     }
 
     @Override
-    public final boolean hasTask(QueueRow task) {
-        return tables().queue.containsKey(new MemoryTables.TaskId(task.kind(), task.id(), task.target()));
+    public final Optional<QueueRow> task(QueueRow like) {
+        return Optional.ofNullable(tables().queue.get(new MemoryTables.TaskId(like.kind(), like.id(), like.target())));
     }
 
     @Override

@@ -94,7 +94,7 @@ public final class AntiEntropy implements PausableJob {
         this.loop = node.loop();
         this.bug = bug;
         this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
-        this.references = new ReferenceRepair(node, this::priorityOf, maxQueued);
+        this.references = new ReferenceRepair(node, this::priorityOf, this::followsEviction, maxQueued);
         DigestServer server = new DigestServer(node.store(), node.views(), references, this::lastInformed);
         node.rpc().answer(MessageKind.COMPARE, server);
     }
@@ -208,8 +208,7 @@ public final class AntiEntropy implements PausableJob {
         // The hints of an evicted node are lost with it, so any owner may lack something then.
         boolean nobodyLost = owned != null
                 && view.epoch() == owned.view().epoch() + 1
-                && owned.view().ids().stream()
-                        .allMatch(member -> view.has(member) || view.departed().contains(member));
+                && !OwnedPartitions.hasEvicted(owned.view(), view);
         OwnedPartitions mine = new OwnedPartitions(node, view, informedView);
         Map<NodeId, BitSet> wanted = mine.sources();
         Set<NodeId> sources = Set.copyOf(wanted.keySet());
@@ -257,6 +256,12 @@ public final class AntiEntropy implements PausableJob {
             tables.putSetting(INFORMED_VIEW, mine.view().toBytes());
             return true;
         });
+    }
+
+    private boolean followsEviction() {
+        return Optional.ofNullable(gaining)
+                .filter(OwnedPartitions::followsEviction)
+                .isPresent();
     }
 
     private Optional<Priority> priorityOf(ChunkId chunk) {

@@ -19,6 +19,7 @@ final class OwnedPartitions {
     private final RepairContext node;
     private final View view;
     private final @Nullable View before;
+    private final boolean followsEviction;
     private final BitSet owned = new BitSet();
     private final BitSet gained = new BitSet();
 
@@ -30,6 +31,7 @@ final class OwnedPartitions {
         this.node = node;
         this.view = view;
         this.before = informed != null && informed.clusterId().equals(view.clusterId()) ? informed : null;
+        this.followsEviction = before != null && hasEvicted(before, view);
         boolean skippedViews = before == null || view.epoch() > before.epoch() + 1;
         for (int first = 0, end; first < view.ring().partitions(); first = end) {
             end = Math.min(
@@ -46,6 +48,16 @@ final class OwnedPartitions {
 
     View view() {
         return view;
+    }
+
+    /** Whether a member of the view before has left without a drain. */
+    boolean followsEviction() {
+        return followsEviction;
+    }
+
+    static boolean hasEvicted(View earlier, View later) {
+        return earlier.ids().stream()
+                .anyMatch(member -> !later.has(member) && !later.departed().contains(member));
     }
 
     /** The partitions that this node does not own. */

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +34,18 @@ import org.jspecify.annotations.Nullable;
  * Stores the references that another node has and this owner lacks, and queues copies of the chunks whose bytes are missing.
  * Thread-safe.
  *
- * <p>A reference is copied unless this node has released its upload. A node that was away for long may bring references that this
- * one has released and forgotten. So the register is asked about old ones.
+ * <p>A reference is copied unless this node has released its upload. Then the other node is told of the release. A node that was
+ * away for long may bring references that this one has released and forgotten. So the register is asked about old ones.
  *
  * @param gained the priority of a chunk that this node has just come to own, else empty
+ * @param afterEviction whether the view has just lost a member with its copies
  * @param maxQueued most copies that this node queues for itself
  */
-record ReferenceRepair(RepairContext node, Function<ChunkId, Optional<Priority>> gained, long maxQueued) {
+record ReferenceRepair(
+        RepairContext node,
+        Function<ChunkId, Optional<Priority>> gained,
+        BooleanSupplier afterEviction,
+        long maxQueued) {
     /**
      * What became of some references.
      *
@@ -80,15 +86,38 @@ record ReferenceRepair(RepairContext node, Function<ChunkId, Optional<Priority>>
 
     /** Completes when each of these references is durable here, or is known to be released. */
     CompletableFuture<Imported> take(NodeId from, List<ReferenceEntry> theirs) {
-        record Before(List<Pin> doubtful, long queued) {}
+        record Before(List<Pin> doubtful, List<Pin> released, long queued) {}
         Map<Pin, Verdict> verdicts = new ConcurrentHashMap<>();
+        Function<Pin, CompletableFuture<?>> ask = pin -> judge(from, pin).thenAccept(is -> verdicts.put(pin, is));
+        Function<Store.Snapshot, Before> look = tables -> new Before(
+                doubtful(tables, theirs),
+                released(tables, theirs),
+                tables.copiesQueued(Set.of(node.self()), maxQueued));
         return node.store()
-                .read(tables ->
-                        new Before(doubtful(tables, theirs), tables.copiesQueued(Set.of(node.self()), maxQueued)))
-                .thenCompose(before -> Futures.all(
-                                before.doubtful(), pin -> judge(from, pin).thenAccept(is -> verdicts.put(pin, is)))
+                .read(look)
+                .thenCompose(before -> Futures.all(before.released(), pin -> passOnRelease(from, pin))
+                        .thenCompose(told -> Futures.all(before.doubtful(), ask))
                         .thenCompose(judged ->
                                 node.store().write(tables -> store(tables, theirs, verdicts, before.queued()))));
+    }
+
+    private static List<Pin> released(Store.Snapshot tables, List<ReferenceEntry> theirs) {
+        return theirs.stream()
+                .map(entry -> entry.reference().pin())
+                .distinct()
+                .filter(pin -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
+                .toList();
+    }
+
+    /** The register must agree, so that one wrong row cannot spread. After a failure the next comparison tries again. */
+    private CompletableFuture<Void> passOnRelease(NodeId holder, Pin pin) {
+        return node.needCheck()
+                .get()
+                .isUnused(pin)
+                .thenCompose(unused -> unused
+                        ? node.handoff().references().release(pin.upload(), holder)
+                        : CompletableFuture.completedFuture(null))
+                .exceptionally(failure -> null);
     }
 
     /** A new owner has forgotten nothing, so it asks no register. */
@@ -143,7 +172,7 @@ record ReferenceRepair(RepairContext node, Function<ChunkId, Optional<Priority>>
                 lacking.stream().map(ChunkRef::id).toList());
     }
 
-    /** Returns false if the queue has no room. A task that is there already keeps its priority and its pause. */
+    /** Returns false if the queue has no room. A task that is there already keeps its pause. */
     private boolean queueCopy(Store.Transaction tables, ChunkRef chunk, long queued) {
         Optional<Priority> moves = gained.apply(chunk.id());
         Priority priority = moves.orElse(Priority.UNDER_REPLICATED);
@@ -152,7 +181,12 @@ record ReferenceRepair(RepairContext node, Function<ChunkId, Optional<Priority>>
         List<QueueRow> tasks = first.isEmpty()
                 ? List.of(move)
                 : node.handoff().hints(chunk, first.get(0).pin(), List.of(node.self()), priority, "anti-entropy");
-        if (tables.hasTask(move) || tasks.stream().allMatch(tables::hasTask)) {
+        Optional<QueueRow> waiting = tables.task(move);
+        // The copy that was to move may have been on the evicted node.
+        waiting.filter(task -> afterEviction.getAsBoolean() && priority.compareTo(task.priority()) < 0)
+                .ifPresent(task -> tables.enqueue(task.copying(priority, chunk.sizeBytes())));
+        if (waiting.isPresent()
+                || tasks.stream().allMatch(task -> tables.task(task).isPresent())) {
             return true;
         }
         boolean fits = queued < limit(priority);

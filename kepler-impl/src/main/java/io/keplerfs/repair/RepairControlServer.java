@@ -103,14 +103,15 @@ public final class RepairControlServer {
     private RepairStatus status() {
         Optional<View> view = node.views().ownership().map(Ownership::current);
         List<Backlog> backlog = node.queue().backlog();
+        // A silent member may be the one whose copies wait to be moved.
+        boolean allAnswer = view.stream().flatMap(now -> now.ids().stream()).allMatch(node.rpc()::reachable);
+        long queuedShort = Backlog.shortChunks(backlog) + (allAnswer ? 0 : moving(backlog));
         return new RepairStatus(
                 node.self(),
                 "",
                 jobs.stream().map(PausableJob::progress).toList(),
                 backlog,
-                Math.max(
-                        Backlog.shortChunks(backlog),
-                        view.map(this::chunksOfSilentOwners).orElse(0L)),
+                Math.max(queuedShort, view.map(this::chunksOfSilentOwners).orElse(0L)),
                 node.bandwidth().bytesPerSecond(),
                 space.trashBytes(),
                 space.unreferencedBytes());
@@ -134,6 +135,13 @@ public final class RepairControlServer {
             counted = new SilentShare(view.epoch(), silent, share);
         }
         return (long) Math.ceil(counted.share() * node.store().usage().chunks());
+    }
+
+    private static long moving(List<Backlog> backlog) {
+        return backlog.stream()
+                .filter(tasks -> tasks.priority() == Priority.MOVE)
+                .mapToLong(Backlog::chunks)
+                .sum();
     }
 
     private void readSpace() {

@@ -21,6 +21,9 @@ public interface UploadNeedCheck {
     /** Asks the register, and seals it against an upload that is dead. Never fails. */
     CompletableFuture<Verdict> judge(Pin pin);
 
+    /** Whether neither the current version nor a conflict has the upload. That alone is not final, because it may still be committed. */
+    CompletableFuture<Boolean> isUnused(Pin pin);
+
     /** Uploads that this node itself has not finished. Their chunks stay on its disk even if it does not own them. */
     Predicate<VersionId> neededHere(Store.Snapshot tables);
 }

@@ -8,8 +8,11 @@ import io.keplerfs.ring.Ring;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -135,6 +138,47 @@ class OneComparisonTest {
         cluster.pass(HOUR.multipliedBy(3));
 
         assertThat(cluster.liveBytes()).isZero();
+    }
+
+    @Test
+    void anEvictedNodeThatReturnsLearnsOfTheReleasesThatItMissed() {
+        VirtualCluster cluster = new VirtualCluster(4);
+        cluster.put(1, "a", ofChunks(20));
+        cluster.pass(Duration.ofSeconds(5));
+        cluster.node(4).crash();
+        evict(cluster, 4);
+        cluster.delete(1, "a");
+        cluster.pass(Duration.ofSeconds(10));
+
+        cluster.node(4).restart();
+        cluster.pass(HOUR.multipliedBy(4));
+
+        assertThat(cluster.node(1).views.ownership().orElseThrow().allMembers()).hasSize(4);
+        assertThat(cluster.liveBytes()).isZero();
+    }
+
+    @Test
+    void queuedMovesBecomeUrgentWhenTheDrainingNodeIsEvicted() {
+        VirtualCluster cluster = new VirtualCluster(4);
+        cluster.put(1, "a", ofChunks(20));
+        cluster.pass(Duration.ofSeconds(5));
+        cluster.node(1).parts.queue().pauseCopies();
+        cluster.await(cluster.node(1).viewAdmin.drain(cluster.node(4).id()));
+        cluster.pass(Duration.ofSeconds(20));
+        List<Backlog> moves = cluster.look(1, Store.Snapshot::backlog);
+        assertThat(moves).extracting(Backlog::priority).containsExactly(Priority.MOVE);
+
+        cluster.node(4).crash();
+        evict(cluster, 4);
+
+        assertThat(Backlog.shortChunks(cluster.look(1, Store.Snapshot::backlog)))
+                .isEqualTo(Backlog.copies(moves));
+    }
+
+    private static void evict(VirtualCluster cluster, int node) {
+        cluster.pass(Duration.ofSeconds(5));
+        cluster.await(cluster.node(1).viewAdmin.evict(cluster.node(node).id()));
+        cluster.pass(Duration.ofSeconds(20));
     }
 
     @Test

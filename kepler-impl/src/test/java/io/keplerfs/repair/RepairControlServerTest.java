@@ -203,6 +203,19 @@ class RepairControlServerTest {
     }
 
     @Test
+    void aChunkThatWaitsForItsMoveMayLackACopyWhileAMemberIsSilent() {
+        Member member = members.get(0);
+        member.queueCopies(7, Priority.MOVE);
+        pass(Duration.ofSeconds(2));
+        assertThat(member.underReplicated()).isZero();
+
+        members.get(2).loop.kill();
+        pass(Duration.ofSeconds(2));
+
+        assertThat(member.underReplicated()).isEqualTo(7);
+    }
+
+    @Test
     void progressHasARateARemainingTimeAndAnEnd() {
         Member member = members.get(0);
         assertThat(member.work().state()).isEqualTo(JobProgress.State.WAITING);

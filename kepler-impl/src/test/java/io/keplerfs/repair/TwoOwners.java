@@ -102,7 +102,7 @@ final class TwoOwners implements AutoCloseable {
     }
 
     private ReferenceRepair references(Store store) {
-        return new ReferenceRepair(context(store), chunk -> Optional.empty(), ReplicationQueue.LONG_QUEUE);
+        return new ReferenceRepair(context(store), chunk -> Optional.empty(), () -> false, ReplicationQueue.LONG_QUEUE);
     }
 
     DigestClient client(Store mine, Store theirs, long stage) {

@@ -17,4 +17,9 @@ public final class UploadsElsewhere implements UploadNeedCheck {
     public Predicate<VersionId> neededHere(Store.Snapshot tables) {
         return upload -> false;
     }
+
+    @Override
+    public CompletableFuture<Boolean> isUnused(Pin pin) {
+        return CompletableFuture.completedFuture(false);
+    }
 }

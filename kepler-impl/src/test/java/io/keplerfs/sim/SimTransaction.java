@@ -337,8 +337,8 @@ final class SimTransaction implements Store.Transaction {
     }
 
     @Override
-    public boolean hasTask(QueueRow task) {
-        return false;
+    public Optional<QueueRow> task(QueueRow like) {
+        return Optional.empty();
     }
 
     private Stream<AcceptedBallot> counted() {

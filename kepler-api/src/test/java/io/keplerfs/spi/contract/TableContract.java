@@ -283,7 +283,10 @@ interface TableContract extends StoreUnderTest {
         QueueRow other = new QueueRow("greet", new byte[] {1}, node(2), 1, "test", 0, 0, 0);
         write(tables -> tables.enqueue(task));
 
-        assertThat(this.<Boolean>read(tables -> tables.hasTask(task.dueAt(7)))).isTrue();
-        assertThat(this.<Boolean>read(tables -> tables.hasTask(other))).isFalse();
+        assertThat(this.<Optional<QueueRow>>read(tables -> tables.task(task.dueAt(7))))
+                .get()
+                .usingRecursiveComparison()
+                .isEqualTo(task);
+        assertThat(this.<Optional<QueueRow>>read(tables -> tables.task(other))).isEmpty();
     }
 }
