@@ -23,6 +23,7 @@ final class LogContents {
     private long end;
     private long behindLastEntry;
     private int segmentsInUse;
+    private boolean hasGaps;
 
     /** Reads all files, and adds what is wrong with them to the notes. */
     LogContents(Path root, List<String> notes) throws IOException {
@@ -35,6 +36,7 @@ final class LogContents {
         }
         if (segments.size() < segmentsInUse || (files.isEmpty() && Files.isDirectory(root))) {
             notes.add("the commit log is not complete: segments are missing");
+            hasGaps = true;
         }
         // An old journal may have left values out.
         complete = notes.size() == notesBefore && files.size() == segments.size();
@@ -46,17 +48,20 @@ final class LogContents {
             int damaged = LogFile.read(file, 0, (entry, span) -> visit(entry, span, file));
             if (damaged > 0) {
                 notes.add(file.getFileName() + " is damaged: " + damaged + " places skipped");
+                hasGaps |= !file.equals(files.get(files.size() - 1));
             }
         } catch (IOException unreadable) {
             if (unreadable.getCause() instanceof MalformedMessageException) {
                 throw unreadable;
             }
             notes.add(file.getFileName() + " cannot be read to its end: " + unreadable);
+            hasGaps = true;
         }
     }
 
     private void visit(LogEntry entry, LogSpan span, Path file) {
         boolean followsDamage = span.position() != behindLastEntry && LogSpan.offset(span.position()) > 0;
+        hasGaps |= followsDamage && LogSpan.segment(span.position()) > 0;
         behindLastEntry = span.end();
         if (entry instanceof LogEntry.Accepted it) {
             places.put(new ValueId(it.key(), null), new Place(it.ballot(), file, span.position()));
@@ -81,6 +86,11 @@ final class LogContents {
 
     boolean isEmpty() {
         return files.isEmpty();
+    }
+
+    /** Whether more is lost than the torn end that a crash leaves. */
+    boolean hasGaps() {
+        return hasGaps;
     }
 
     /** Whether a register that the log lacks was removed. */

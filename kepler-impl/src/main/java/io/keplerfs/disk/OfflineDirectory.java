@@ -34,6 +34,7 @@ public final class OfflineDirectory implements Closeable {
     private final @Nullable DirectoryLock lock;
     private final @Nullable ReadOnlyDatabase database;
     private final List<String> notes = new ArrayList<>();
+    private boolean hasGaps;
 
     /**
      * A place where a value is stored.
@@ -99,6 +100,11 @@ public final class OfflineDirectory implements Closeable {
         return List.copyOf(notes);
     }
 
+    /** Whether the log has lost writes that meta.db cannot name. Known after {@link #contents}. */
+    public boolean hasGaps() {
+        return hasGaps;
+    }
+
     /** Adds a message about damage that a reader of the contents has found. */
     public void note(String note) {
         notes.add(note);
@@ -108,10 +114,13 @@ public final class OfflineDirectory implements Closeable {
     public Map<ValueId, List<Place>> contents() throws IOException {
         LogContents log = new LogContents(source, notes);
         Map<ValueId, Place> rows = new HashMap<>();
+        hasGaps = log.hasGaps();
         if (database != null) {
             List<String> damage = database.visit((id, ballot) -> rows.put(id, new Place(ballot, null, 0)));
             notes.addAll(damage);
-            if (!log.isEmpty() && !(damage.isEmpty() && removeDeleted(log, rows.keySet(), database))) {
+            boolean isKnown = log.isEmpty() || (damage.isEmpty() && removeDeleted(log, rows.keySet(), database));
+            hasGaps &= !isKnown;
+            if (!isKnown) {
                 notes.add("neither the log nor meta.db is complete: deleted files may come back");
             }
         }

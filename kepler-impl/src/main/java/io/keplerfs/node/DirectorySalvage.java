@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -92,8 +93,25 @@ final class DirectorySalvage implements Salvage {
         newest.entrySet().removeIf(found -> !sort(found.getKey(), found.getValue()));
         dropFilesOfDeletedBuckets();
         newest.clear();
+        noteGaps();
         for (OfflineDirectory source : sources) {
             read.add(new Source(source.source(), registers.getOrDefault(source, 0), source.notes()));
+        }
+    }
+
+    /** In a cluster two nodes have each write, so the gaps of one directory lose none. A backup may be older than the gap. */
+    private void noteGaps() {
+        long directories = sources.stream()
+                .map(OfflineDirectory::source)
+                .filter(Files::isDirectory)
+                .count();
+        List<Path> gaps = sources.stream()
+                .filter(OfflineDirectory::hasGaps)
+                .map(OfflineDirectory::source)
+                .toList();
+        if (gaps.size() > (directories > 1 ? 1 : 0)) {
+            unreadable.add("parts of the commit log in " + gaps
+                    + ". Files may be missing or older, and deleted ones may come back");
         }
     }
 

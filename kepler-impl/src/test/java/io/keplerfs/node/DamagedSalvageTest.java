@@ -12,6 +12,7 @@ import io.keplerfs.admin.Salvage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -104,6 +105,23 @@ class DamagedSalvageTest {
             }
         }
         return found;
+    }
+
+    @Test
+    void aGapInTheOnlyLogIsReportedAlthoughNoDatabaseNamesTheFile() throws IOException {
+        Path bare = copyOf(whole, "bare");
+        Files.delete(bare.resolve("meta.db"));
+        Path segment = bare.resolve("commitlog/0000000000000001.seg");
+        String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
+        Files.writeString(segment, log.replace("<content 7>", "<content ?>"), StandardCharsets.ISO_8859_1);
+
+        try (Salvage alone = Salvage.open(List.of(bare))) {
+            assertThat(alone.summary().unreadable()).singleElement().asString().contains("missing or older");
+        }
+        try (Salvage both = Salvage.open(List.of(bare, whole))) {
+            assertThat(both.summary().unreadable()).isEmpty();
+            assertThat(read(both)).isEqualTo(expected);
+        }
     }
 
     @Test
