@@ -154,6 +154,11 @@ public interface Store extends AutoCloseable {
         return 0;
     }
 
+    /** Whether the store has met damage that {@link #damagedRegisters} has yet to find repaired. Cheap. */
+    default boolean awaitsRepair() {
+        return false;
+    }
+
     /** The present use of the disk. Cheap. */
     Usage usage();
 

@@ -10,6 +10,8 @@ import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes groups of transactions durable: one append and one fdatasync for each. The log is a row of segment files with
@@ -25,6 +27,8 @@ final class CommitLog implements Closeable {
 
     /** Setting of a long: {@code meta.db} has all groups before this position. */
     static final String POSITION = "log position";
+
+    private static final Logger log = LoggerFactory.getLogger(CommitLog.class);
 
     private final Path directory;
     private final Disk disk;
@@ -59,7 +63,15 @@ final class CommitLog implements Closeable {
         }
         // A killed process may have left a segment or a group that is not durable yet.
         disk.forceDirectory(directory);
-        this.out = cutAt(Math.max(end, LogSpan.startOf(sizes.lastKey())));
+        long whole = Math.max(end, LogSpan.startOf(sizes.lastKey()));
+        long torn = sizes.lastEntry().getValue() - LogSpan.offset(whole);
+        if (torn > 0) {
+            log.warn(
+                    "dropping {} torn bytes at the end of {}. Check the disk, unless it has lost power",
+                    torn,
+                    directory);
+        }
+        this.out = cutAt(whole);
     }
 
     /** Creates an empty log and returns its position. */

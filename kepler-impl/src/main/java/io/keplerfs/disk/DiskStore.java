@@ -50,6 +50,9 @@ public final class DiskStore implements Store {
     /** The number of {@link #damagedRows} at the last search for damaged registers that found none. A search reads the whole table. */
     private final AtomicLong searchedForDamage = new AtomicLong();
 
+    /** {@link #damagedRows} at the last search, or -1 if that has left a register damaged. */
+    private volatile long repairedDamage;
+
     /** What {@link #close} closes, the newest first. So the workers end before the writer, for which they wait. */
     private final Deque<AutoCloseable> opened;
 
@@ -189,6 +192,7 @@ public final class DiskStore implements Store {
         }
         return on(readers, () -> {
             List<RegisterRow> found = metadata.repair().restoreAll();
+            repairedDamage = found.isEmpty() ? met : -1;
             if (found.isEmpty()) {
                 searchedForDamage.set(met);
             }
@@ -204,6 +208,11 @@ public final class DiskStore implements Store {
     @Override
     public long damagedRows() {
         return metadata.damagedRows();
+    }
+
+    @Override
+    public boolean awaitsRepair() {
+        return repairedDamage != damagedRows();
     }
 
     /** For tests, which run checkpoints and the cleaner themselves. */

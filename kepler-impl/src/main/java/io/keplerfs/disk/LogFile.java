@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -87,6 +88,21 @@ final class LogFile implements Closeable {
             return file.readFrom(file.start == 0 ? Math.max(offset, OldJournal.HEADER_BYTES) : offset, visitor);
         } catch (MalformedMessageException unknown) {
             throw new IOException(path + " has a " + unknown.getMessage() + ": use a newer release", unknown);
+        }
+    }
+
+    /** Whether the segment can be read, and ends with the commit of a group. */
+    static boolean endsWithCommit(Path segment) {
+        try (LogFile file = new LogFile(segment)) {
+            List<Long> commitEnds = new ArrayList<>();
+            file.readFrom(Math.max(0, file.size - LogEntry.FRAME_BYTES - SHORT_BYTES), (entry, span) -> {
+                if (entry instanceof LogEntry.Commit) {
+                    commitEnds.add(LogSpan.offset(span.end()));
+                }
+            });
+            return commitEnds.contains(file.size);
+        } catch (IOException unreadable) {
+            return false;
         }
     }
 

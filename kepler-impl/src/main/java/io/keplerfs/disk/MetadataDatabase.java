@@ -176,8 +176,20 @@ final class MetadataDatabase {
             repair().restoreFastWrites();
         }
         new OldJournal(root).delete();
+        findLostSegments();
         checkpointer.start(options, cleaner);
         opened.push(checkpointer::stop);
+    }
+
+    /** The digests count rows, so no other owner would notice that their values are gone. */
+    private void findLostSegments() throws IOException {
+        read(snapshot -> snapshot.tables().values().liveBytes()).forEach((segment, liveBytes) -> {
+            Path path = LogFile.segment(root.resolve(CommitLog.DIRECTORY), segment);
+            if (liveBytes > 0 && !LogFile.endsWithCommit(path)) {
+                log.error("{} has lost values, which must come from the other owners. Check the disk", path);
+                noteDamagedRow();
+            }
+        });
     }
 
     /** Moves the values of an earlier release into the log, in ordinary transactions. After a crash it does the rest. */

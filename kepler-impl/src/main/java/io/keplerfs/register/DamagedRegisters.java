@@ -2,6 +2,7 @@ package io.keplerfs.register;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -25,16 +26,25 @@ import org.slf4j.LoggerFactory;
 public record DamagedRegisters(Loop loop, Store store, Registers registers) {
     private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
     /** The search reads the whole table. It finds nothing new while too few other owners answer. */
-    private static final Duration AFTER_FAILURE = Duration.ofMinutes(5);
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(DamagedRegisters.class);
 
     /** Starts to look for them. Call once, on the loop. */
     public void start() {
-        loop.when(
-                replaceAll(),
-                (all, failure) -> loop.schedule(Boolean.TRUE.equals(all) ? CHECK_EVERY : AFTER_FAILURE, this::start));
+        check(CHECK_EVERY);
+    }
+
+    /** The pause grows from failure to failure. It begins short, because a node that has just started reaches no other owner. */
+    private void check(Duration afterFailure) {
+        loop.when(replaceAll(), (all, failure) -> {
+            if (Boolean.TRUE.equals(all)) {
+                loop.schedule(CHECK_EVERY, this::start);
+            } else {
+                loop.schedule(afterFailure, () -> check(Comparators.min(afterFailure.multipliedBy(2), LONGEST_PAUSE)));
+            }
+        });
     }
 
     /** Completes with whether none is left. */

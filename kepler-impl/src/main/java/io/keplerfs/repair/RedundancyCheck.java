@@ -62,6 +62,8 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture("is stopping");
         } else if (node.store().usage().isFull()) {
             return CompletableFuture.completedFuture(FULL);
+        } else if (node.store().awaitsRepair()) {
+            return CompletableFuture.completedFuture("repairs damaged metadata");
         } else if (antiEntropy.informedEpoch() != epoch) {
             return CompletableFuture.completedFuture("asks which chunks it should have");
         } else if (antiEntropy.comparedEpoch() != epoch) {

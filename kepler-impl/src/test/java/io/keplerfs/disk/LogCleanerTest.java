@@ -96,6 +96,34 @@ class LogCleanerTest {
                 .hasSize(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStartFindsAnOldSegmentThatIsMissingOrCutShort(boolean missing) throws IOException {
+        try (DiskStore store = open()) {
+            fill(store, 0, 12);
+        }
+        try (DiskStore whole = open()) {
+            assertThat(whole.awaitsRepair()).isFalse();
+        }
+        Path first = segments(root()).get(0);
+        if (missing) {
+            Files.delete(first);
+        } else {
+            LogFixture.cut(first, 1_000);
+        }
+
+        try (DiskStore store = open()) {
+            assertThat(store.awaitsRepair()).isTrue();
+            List<RegisterRow> lost = done(store.damagedRegisters());
+            assertThat(lost).hasSize(4);
+            assertThat(store.awaitsRepair()).isTrue();
+
+            lost.forEach(row -> done(store.replaceDamaged(row)));
+            assertThat(done(store.damagedRegisters())).isEmpty();
+            assertThat(store.awaitsRepair()).isFalse();
+        }
+    }
+
     @Test
     void aRemovedValueStaysRemovedWhenTheSegmentOfItsRemovalGoesFirst() throws IOException {
         try (DiskStore store = open()) {
