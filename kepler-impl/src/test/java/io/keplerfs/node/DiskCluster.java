@@ -59,6 +59,10 @@ final class DiskCluster implements AutoCloseable {
         return nodes.get(node).cluster().bucket(BUCKET);
     }
 
+    KeplerNode node(int node) {
+        return nodes.get(node);
+    }
+
     Store store(int node) {
         return stores.get(node);
     }

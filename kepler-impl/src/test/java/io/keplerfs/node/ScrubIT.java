@@ -258,6 +258,7 @@ class ScrubIT {
         try (DiskCluster cluster =
                 new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
             cluster.bucket(0).put("note", content, PutOptions.defaults().withDurability(Durability.ALL));
+            assertThat(cluster.node(1).awaitRedundant(3, DiskCluster.PATIENCE)).isTrue();
             // The check commits meta.db, so no replay needs the entry.
             cluster.store(0).checkTables().join();
             try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
@@ -266,6 +267,8 @@ class ScrubIT {
             }
 
             assertThat(cluster.read(0, "note")).isEqualTo(content);
+            await().atMost(DiskCluster.PATIENCE)
+                    .until(() -> cluster.node(1).health().reason().equals("n0 repairs damaged metadata"));
             await().atMost(DiskCluster.PATIENCE)
                     .ignoreExceptions()
                     .until(() -> cluster.store(0).read(tables -> tables.registersAfter(null, 999)).join().stream()
