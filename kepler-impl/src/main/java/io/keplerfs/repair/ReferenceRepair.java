@@ -51,8 +51,9 @@ record ReferenceRepair(
      *
      * @param counts its retries are copies that found no room in the queue
      * @param lacking chunks whose bytes the other node has and this one still needs
+     * @param released uploads that this node has released, and the other one has not
      */
-    record Imported(ImportResult counts, List<ChunkId> lacking) {}
+    record Imported(ImportResult counts, List<ChunkId> lacking, Set<Pin> released) {}
 
     /** Reads this node's next references in these cells for another node. Fewer than a full page are the last ones. */
     List<ReferenceEntry> page(Store.Snapshot tables, List<DigestCell> ascending, @Nullable Reference cursor) {
@@ -86,27 +87,17 @@ record ReferenceRepair(
 
     /** Completes when each of these references is durable here, or is known to be released. */
     CompletableFuture<Imported> take(NodeId from, List<ReferenceEntry> theirs) {
-        record Before(List<Pin> doubtful, List<Pin> released, long queued) {}
+        record Before(List<Pin> doubtful, long queued) {}
         Map<Pin, Verdict> verdicts = new ConcurrentHashMap<>();
         Function<Pin, CompletableFuture<?>> ask = pin -> judge(from, pin).thenAccept(is -> verdicts.put(pin, is));
-        Function<Store.Snapshot, Before> look = tables -> new Before(
-                doubtful(tables, theirs),
-                released(tables, theirs),
-                tables.copiesQueued(Set.of(node.self()), maxQueued));
         return node.store()
-                .read(look)
-                .thenCompose(before -> Futures.all(before.released(), pin -> passOnRelease(from, pin))
-                        .thenCompose(told -> Futures.all(before.doubtful(), ask))
+                .read(tables ->
+                        new Before(doubtful(tables, theirs), tables.copiesQueued(Set.of(node.self()), maxQueued)))
+                .thenCompose(before -> Futures.all(before.doubtful(), ask)
                         .thenCompose(judged ->
-                                node.store().write(tables -> store(tables, theirs, verdicts, before.queued()))));
-    }
-
-    private static List<Pin> released(Store.Snapshot tables, List<ReferenceEntry> theirs) {
-        return theirs.stream()
-                .map(entry -> entry.reference().pin())
-                .distinct()
-                .filter(pin -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
-                .toList();
+                                node.store().write(tables -> store(tables, theirs, verdicts, before.queued()))))
+                .thenCompose(imported -> Futures.all(imported.released(), pin -> passOnRelease(from, pin))
+                        .thenApply(told -> imported));
     }
 
     /** The register must agree, so that one wrong row cannot spread. After a failure the next comparison tries again. */
@@ -150,9 +141,14 @@ record ReferenceRepair(
         int taken = 0;
         int skipped = 0;
         Set<ChunkRef> lacking = new LinkedHashSet<>();
+        Set<Pin> released = new LinkedHashSet<>();
         for (ReferenceEntry entry : theirs) {
-            Verdict verdict = verdicts.getOrDefault(entry.reference().pin(), Verdict.NEEDED);
-            if (verdict == Verdict.NOT_NEEDED || tables.hasReference(entry.upload(), Reference.State.DROPPED)) {
+            Pin pin = entry.reference().pin();
+            if (tables.hasReference(pin.upload(), Reference.State.DROPPED)) {
+                released.add(pin);
+            }
+            Verdict verdict = verdicts.getOrDefault(pin, Verdict.NEEDED);
+            if (verdict == Verdict.NOT_NEEDED || released.contains(pin)) {
                 skipped++;
                 continue;
             }
@@ -169,7 +165,8 @@ record ReferenceRepair(
                 .count();
         return new Imported(
                 new ImportResult(taken, deferred, skipped),
-                lacking.stream().map(ChunkRef::id).toList());
+                lacking.stream().map(ChunkRef::id).toList(),
+                released);
     }
 
     /** Returns false if the queue has no room. A task that is there already keeps its pause. */
