@@ -37,6 +37,9 @@ final class RegisterWrite {
     /** How far the time in an id can be ahead, because the clock of its maker was wrong. */
     private static final Duration MOST_AHEAD = Duration.ofDays(1);
 
+    /** The pause of a write in doubt doubles after so many attempts. Its owners may be failing for good. */
+    private static final int QUICK_ATTEMPTS = 32;
+
     /**
      * The change to perform.
      *
@@ -448,7 +451,7 @@ final class RegisterWrite {
      * still remember the writes that came after its first attempt.
      */
     private void retryLater(Round lost) {
-        retryLater(lost.toString(), mayHaveBeenAccepted() ? 0 : attempts);
+        retryLater(lost.toString(), mayHaveBeenAccepted() ? attempts / QUICK_ATTEMPTS : attempts);
     }
 
     private void retryLater(String problem) {

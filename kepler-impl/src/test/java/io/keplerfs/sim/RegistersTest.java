@@ -174,6 +174,16 @@ class RegistersTest {
     }
 
     @Test
+    void aWriteInDoubtSlowsDownIfItsOwnersKeepFailing() {
+        cluster.node(2).store().failNextCommit();
+        cluster.node(3).store().failNextCommit();
+
+        assertThat(put(4, 1, false, false, Duration.ofSeconds(30))).isInstanceOf(Indeterminate.class);
+
+        assertThat(cluster.requests("PREPARE")).isBetween(100L, 1000L);
+    }
+
+    @Test
     void silenceAfterSendingIsIndeterminateAndNamesTheOwners() {
         loseRequests(MessageKind.ACCEPT, id(2), id(3));
 
