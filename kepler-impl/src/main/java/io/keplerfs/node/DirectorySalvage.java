@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -99,17 +98,13 @@ final class DirectorySalvage implements Salvage {
         }
     }
 
-    /** In a cluster two nodes have each write, so the gaps of one directory lose none. A backup may be older than the gap. */
+    /** Other sources need not cover a gap. It may have held a fast write, or a write of which they have no copy. */
     private void noteGaps() {
-        long directories = sources.stream()
-                .map(OfflineDirectory::source)
-                .filter(Files::isDirectory)
-                .count();
         List<Path> gaps = sources.stream()
                 .filter(OfflineDirectory::hasGaps)
                 .map(OfflineDirectory::source)
                 .toList();
-        if (gaps.size() > (directories > 1 ? 1 : 0)) {
+        if (!gaps.isEmpty()) {
             unreadable.add("parts of the commit log in " + gaps
                     + ". Files may be missing or older, and deleted ones may come back");
         }

@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.MoreFiles;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerNode;
@@ -108,10 +109,10 @@ class DamagedSalvageTest {
     }
 
     @Test
-    void aGapInTheOnlyLogIsReportedAlthoughNoDatabaseNamesTheFile() throws IOException {
+    void aGapInALogIsReportedAlthoughNoDatabaseNamesTheFile() throws IOException {
         Path bare = copyOf(whole, "bare");
         Files.delete(bare.resolve("meta.db"));
-        Path segment = bare.resolve("commitlog/0000000000000001.seg");
+        Path segment = MoreFiles.listFiles(bare.resolve("commitlog")).get(0);
         String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
         Files.writeString(segment, log.replace("<content 7>", "<content ?>"), StandardCharsets.ISO_8859_1);
 
@@ -119,7 +120,9 @@ class DamagedSalvageTest {
             assertThat(alone.summary().unreadable()).singleElement().asString().contains("missing or older");
         }
         try (Salvage both = Salvage.open(List.of(bare, whole))) {
-            assertThat(both.summary().unreadable()).isEmpty();
+            assertThat(both.summary().unreadable())
+                    .as("nothing proves that the other source has all")
+                    .hasSize(1);
             assertThat(read(both)).isEqualTo(expected);
         }
     }
