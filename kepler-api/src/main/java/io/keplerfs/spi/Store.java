@@ -144,6 +144,14 @@ public interface Store extends AutoCloseable {
         return CompletableFuture.completedFuture(List.of());
     }
 
+    /**
+     * Gives a damaged register this copy of its value, if a checksum proves that the row is then as it was. Completes with whether it
+     * did.
+     */
+    default CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /** Replaces a damaged register by this row. Completes with false if it is not damaged, and changes nothing then. */
     default CompletableFuture<Boolean> replaceDamaged(RegisterRow row) {
         return CompletableFuture.completedFuture(false);

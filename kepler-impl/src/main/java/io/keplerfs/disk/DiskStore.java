@@ -3,6 +3,8 @@ package io.keplerfs.disk;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.fatal.OutOfMemory;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -198,6 +200,11 @@ public final class DiskStore implements Store {
             }
             return found;
         });
+    }
+
+    @Override
+    public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
+        return metadata.write(transaction -> transaction.restoreDamaged(new LogEntry.Accepted(key, accepted, value)));
     }
 
     @Override

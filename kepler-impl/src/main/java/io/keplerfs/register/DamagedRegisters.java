@@ -4,18 +4,24 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Comparators;
 import io.keplerfs.loop.Loop;
+import io.keplerfs.register.RegisterAnswer.Found;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Replaces damaged rows of registers in this node's store. Confined to the loop.
  *
- * <p>This owner may have accepted a value that only one other owner has, so it must not simply forget the row. As long as the
+ * <p>If only the value is damaged, the copy of any other owner that fits the row's checksum restores it. That needs no majority.
+ *
+ * <p>Otherwise this owner may have accepted a value that only one other owner has, so it must not simply forget the row. As long as the
  * row is damaged, this owner answers no request for the register. First a majority, which can only be other owners, accepts the
  * current value again, above every ballot of the damaged row. After that no majority needs what this owner forgets. Then a row
  * without a value takes the place of the damaged one. It keeps the promise, and says that any earlier write may have happened.
@@ -49,19 +55,42 @@ public record DamagedRegisters(Loop loop, Store store, Registers registers) {
 
     /** Completes with whether none is left. */
     public CompletableFuture<Boolean> replaceAll() {
-        return store.damagedRegisters().thenCompose(this::replace);
+        return store.damagedRegisters().thenCompose(this::repairEach);
     }
 
-    private CompletableFuture<Boolean> replace(List<RegisterRow> replacements) {
-        if (replacements.isEmpty()) {
-            return completedFuture(true);
+    private CompletableFuture<Boolean> repairEach(List<RegisterRow> replacements) {
+        AtomicBoolean all = new AtomicBoolean(true);
+        return loop.forEach(replacements, row -> repair(row).thenAccept(repaired -> all.compareAndSet(true, repaired)))
+                .thenApply(done -> all.get());
+    }
+
+    private CompletableFuture<Boolean> repair(RegisterRow replacement) {
+        return registers
+                .otherCopies(replacement.key(), TIMEOUT)
+                .thenCompose(copies -> restore(replacement.key(), copies.iterator()))
+                .thenCompose(restored -> restored ? completedFuture(true) : replace(replacement));
+    }
+
+    private CompletableFuture<Boolean> restore(RegisterKey key, Iterator<Found> copies) {
+        if (!copies.hasNext()) {
+            return completedFuture(false);
         }
-        RegisterRow found = replacements.get(0);
+        Found copy = copies.next();
+        return store.restoreDamaged(key, copy.accepted(), copy.value()).thenCompose(restored -> {
+            if (!restored) {
+                return restore(key, copies);
+            }
+            log.warn("restored the damaged row of register {} from another owner; check the disk", key);
+            return completedFuture(true);
+        });
+    }
+
+    private CompletableFuture<Boolean> replace(RegisterRow found) {
         byte[] memory = WriteHistory.lost(found.promised().time()).encode();
         RegisterRow row = new RegisterRow(found.key(), found.promised(), found.accepted(), found.value(), memory);
         return writeAgain(row)
                 .thenCompose(written -> written ? store.replaceDamaged(row) : completedFuture(false))
-                .thenCompose(replaced -> {
+                .thenApply(replaced -> {
                     if (replaced) {
                         log.warn("replaced the damaged row of register {}; check the disk", row.key());
                         // This time the round includes this owner, which gets the value.
@@ -71,7 +100,7 @@ public record DamagedRegisters(Loop loop, Store store, Registers registers) {
                                 "the row of register {} is damaged, and too few other owners answer to replace it",
                                 row.key());
                     }
-                    return replace(replacements.subList(1, replacements.size())).thenApply(rest -> rest && replaced);
+                    return replaced;
                 });
     }
 

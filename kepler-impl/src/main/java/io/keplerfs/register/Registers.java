@@ -3,6 +3,7 @@ package io.keplerfs.register;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterAnswer.Accepted;
 import io.keplerfs.register.RegisterAnswer.Refused;
@@ -11,11 +12,15 @@ import io.keplerfs.register.RegisterWrite.Task;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -144,6 +149,29 @@ public final class Registers {
         return onLoop(proposal::start)
                 .thenCompose(ChangeResult::requireDone)
                 .thenApply(done -> new WriteFateResult(proposal.fate(), done.value()));
+    }
+
+    /** Asks each other owner for its value, chosen or not. Those that do not answer are left out. */
+    CompletableFuture<List<RegisterAnswer.Found>> otherCopies(RegisterKey key, Duration timeout) {
+        return onLoop(() -> {
+            OwnerSets now = acceptors.ownersOf(key);
+            Message query = new RegisterRequest.Query(now.stage(), key, true).encode();
+            List<NodeId> others = now.owners().stream()
+                    .filter(owner -> !owner.equals(acceptors.self()) && acceptors.reachable(owner))
+                    .toList();
+            List<RegisterAnswer.Found> copies = new ArrayList<>();
+            Function<NodeId, CompletableFuture<?>> ask = owner -> {
+                CompletableFuture<Boolean> answered = new CompletableFuture<>();
+                acceptors.ask(
+                        owner,
+                        query,
+                        acceptors.deadline(timeout),
+                        (answer, failure) ->
+                                answered.complete(answer instanceof RegisterAnswer.Found found && copies.add(found)));
+                return answered;
+            };
+            return Futures.all(others, ask).thenApply(all -> copies);
+        });
     }
 
     /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */

@@ -4,6 +4,7 @@ import static io.keplerfs.node.DiskCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.MoreFiles;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -41,6 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Damages the files of a running node and tests that the scrub repairs them. */
 @Execution(ExecutionMode.CONCURRENT)
 class ScrubIT {
+    private static final String LOGGED = "only the log has this. ".repeat(100);
+
     private static final int FILES = 40;
     private static final int CHUNKS_PER_FILE = 6;
     private static final int DAMAGED = 50;
@@ -252,19 +255,12 @@ class ScrubIT {
 
     @Test
     void aDamagedValueInTheCommitLogComesBackFromTheOtherOwners() throws Exception {
-        String text = "only the log has this. ".repeat(100);
-        byte[] content = text.getBytes(StandardCharsets.ISO_8859_1);
-        Path segment = root.resolve("a/commitlog/0000000000000001.seg");
+        byte[] content = LOGGED.getBytes(StandardCharsets.ISO_8859_1);
         try (DiskCluster cluster =
                 new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
             cluster.bucket(0).put("note", content, PutOptions.defaults().withDurability(Durability.ALL));
             assertThat(cluster.node(1).awaitRedundant(3, DiskCluster.PATIENCE)).isTrue();
-            // The check commits meta.db, so no replay needs the entry.
-            cluster.store(0).checkTables().join();
-            try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-                file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(text));
-                file.write('O');
-            }
+            damageLogOfFirstNode(cluster);
 
             assertThat(cluster.read(0, "note")).isEqualTo(content);
             await().atMost(DiskCluster.PATIENCE)
@@ -273,6 +269,34 @@ class ScrubIT {
                     .ignoreExceptions()
                     .until(() -> cluster.store(0).read(tables -> tables.registersAfter(null, 999)).join().stream()
                             .anyMatch(row -> row.value().length > content.length));
+        }
+    }
+
+    /** One other owner is no majority. A cluster of three has no more when it has lost a disk. */
+    @Test
+    void aSingleOtherOwnerRestoresADamagedValue() throws Exception {
+        byte[] content = LOGGED.getBytes(StandardCharsets.ISO_8859_1);
+        try (DiskCluster pair =
+                new DiskCluster(directories(2), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+            pair.bucket(0).put("note", content);
+            damageLogOfFirstNode(pair);
+
+            byte[] read = await().atMost(DiskCluster.PATIENCE)
+                    .ignoreException(UnavailableException.class)
+                    .until(() -> pair.read(0, "note"), Objects::nonNull);
+
+            assertThat(read).isEqualTo(content);
+            assertThat(pair.store(0).damagedRows()).isPositive();
+        }
+    }
+
+    private void damageLogOfFirstNode(DiskCluster cluster) throws IOException {
+        // The check commits meta.db, so no replay needs the entry.
+        cluster.store(0).checkTables().join();
+        Path segment = MoreFiles.listFiles(root.resolve("a/commitlog")).get(0);
+        try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
+            file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(LOGGED));
+            file.write('O');
         }
     }
 
