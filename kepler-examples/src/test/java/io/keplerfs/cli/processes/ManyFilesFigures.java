@@ -3,6 +3,7 @@ package io.keplerfs.cli.processes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -91,6 +92,7 @@ class ManyFilesFigures {
     private final class Node implements AutoCloseable {
         private final int files;
         private final Path log;
+        private final Path classArchive;
         private final Map<String, String> settings = new HashMap<>();
         private NodeProcess process;
 
@@ -98,6 +100,7 @@ class ManyFilesFigures {
             this.files = files;
             Path own = Files.createTempDirectory(home, "node");
             log = own.resolve("log");
+            classArchive = own.resolve("kepler.jsa");
             long began = System.nanoTime();
             FilledDirectory.create(own.resolve("data"), files);
             long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began);
@@ -113,6 +116,9 @@ class ManyFilesFigures {
             for (String port : List.of("HTTP_PORT", "GOSSIP_PORT", "TRANSFER_PORT")) {
                 settings.put(port, Integer.toString(FreePorts.next()));
             }
+            start("writing the archive, ms", "-XX:ArchiveClassesAtExit=" + classArchive);
+            process.close();
+            assertThat(classArchive).exists();
             start("first start, ms");
         }
 
@@ -127,9 +133,9 @@ class ManyFilesFigures {
         }
 
         /** Measures from the launch of the JVM until the health check over HTTP says "ready". */
-        private void start(String figure) throws IOException {
+        private void start(String figure, String... jvmOptions) throws IOException {
             long began = System.nanoTime();
-            process = NodeProcess.start(Optional.of(Daemon.JAR), List.of("-Xmx256m"), settings, log);
+            process = NodeProcess.start(Optional.of(Daemon.JAR), Lists.asList("-Xmx256m", jvmOptions), settings, log);
             await().atMost(Duration.ofMinutes(5))
                     .pollInterval(Duration.ofMillis(10))
                     .until(this::isReady);
@@ -163,6 +169,8 @@ class ManyFilesFigures {
             }
             process.close();
             start("ready after a stop, ms");
+            process.close();
+            start("ready with the archive, ms", "-XX:SharedArchiveFile=" + classArchive);
         }
 
         /** New files lie all over the bucket, and are deleted again. */
