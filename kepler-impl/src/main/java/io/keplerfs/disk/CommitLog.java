@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.NavigableMap;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -27,6 +28,9 @@ final class CommitLog implements Closeable {
 
     /** Setting of a long: {@code meta.db} has all groups before this position. */
     static final String POSITION = "log position";
+
+    /** Leaves as many numbers for later segments, which hold 32 PiB. */
+    private static final int MAX_FIRST_SEGMENT = 1 << 30;
 
     private static final Logger log = LoggerFactory.getLogger(CommitLog.class);
 
@@ -74,12 +78,20 @@ final class CommitLog implements Closeable {
         this.out = cutAt(whole);
     }
 
-    /** Creates an empty log and returns its position. */
-    static long create(Path root, Disk disk) throws IOException {
+    /**
+     * Creates an empty log and returns its position. The number of the first segment is random, because checksums depend on it. A
+     * caller who knew it could hide entries in a file, and a search behind damage would take them for real ones.
+     */
+    static long create(Path root, Disk disk, UUID random) throws IOException {
         Path directory = root.resolve(DIRECTORY);
         disk.createDirectory(directory);
-        disk.append(LogFile.segment(directory, 1), 0).close();
-        return LogSpan.startOf(1);
+        // An interrupted first start may have left its empty segment.
+        long first = LogFile.segments(directory).stream()
+                .mapToLong(LogFile::number)
+                .max()
+                .orElse(1L + Math.floorMod(random.hashCode(), MAX_FIRST_SEGMENT));
+        disk.append(LogFile.segment(directory, first), 0).close();
+        return LogSpan.startOf(first);
     }
 
     /** Refuses a log with content, for a {@code meta.db} that knows of none. */

@@ -131,7 +131,7 @@ final class DataDirectory {
     }
 
     private NodeFile newIdentity(DiskOptions options) throws IOException {
-        NodeId id = new NodeId(options.newNodeId().get());
+        NodeId id = new NodeId(options.randomIds().get());
         NodeFile unpublished =
                 new NodeFile(id, options.label(), options.wallMillis().getAsLong());
         unpublished.prepare(root, disk);

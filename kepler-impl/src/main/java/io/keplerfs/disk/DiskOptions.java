@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param fsync false only for throw-away stores and comparisons, because a power cut then loses acknowledged data
  * @param threads creates every thread of the store. The store names them
  * @param workers threads for chunk files, 1 to {@value #MAX_WORKERS}. That many chunk writes overlap
- * @param newNodeId called once, for a new directory
+ * @param randomIds ids that nobody can guess, for the node and the commit log of a new directory
  * @param wallMillis milliseconds since 1970, for the columns that operators read and for the age of the trash
  */
 public record DiskOptions(
@@ -23,7 +23,7 @@ public record DiskOptions(
         boolean fsync,
         ThreadFactory threads,
         int workers,
-        Supplier<UUID> newNodeId,
+        Supplier<UUID> randomIds,
         LongSupplier wallMillis) {
     /**
      * More threads only wait for the disk. Measured with chunks of 4 MB on an SSD: 1 writer 333 MB/s, 4 writers 730, 8 writers

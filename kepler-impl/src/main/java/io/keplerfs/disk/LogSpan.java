@@ -3,7 +3,7 @@ package io.keplerfs.disk;
 /**
  * The place of an entry in the {@link CommitLog}.
  *
- * @param position number of the segment in the upper 32 bits, offset within it in the lower 32. Segments count from 1
+ * @param position number of the segment in the upper 32 bits, offset within it in the lower 32. No segment has the number 0
  * @param bytes length of the entry with its frame
  */
 record LogSpan(long position, int bytes) {

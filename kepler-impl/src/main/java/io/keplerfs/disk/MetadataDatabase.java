@@ -138,7 +138,9 @@ final class MetadataDatabase {
     /** Replays the log. The transaction stays open unless the schema changes, so a start needs no free space. */
     private CommitLog recover(Tables tables, Disk disk, FailureLatch failure) throws IOException, SQLException {
         long position = position(tables.sql(), root);
-        long end = position == 0 ? CommitLog.create(root, disk) : WriteConnection.replay(root, position, tables);
+        long end = position == 0
+                ? CommitLog.create(root, disk, options.randomIds().get())
+                : WriteConnection.replay(root, position, tables);
         CommitLog commitLog = new CommitLog(root, disk, failure, end);
         opened.push(commitLog);
         // Also for the names of meta.db and its log. SQLite keeps both until the last connection closes.

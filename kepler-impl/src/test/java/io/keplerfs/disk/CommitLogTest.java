@@ -68,6 +68,10 @@ class CommitLogTest {
         return DiskStore.open(DiskFixture.withoutCheckpoints(root()), disk);
     }
 
+    private static long startOfLog(Path root) throws IOException {
+        return LogSpan.startOf(LogFile.number(segments(root).get(0)));
+    }
+
     private long logBytes() throws IOException {
         return Files.size(segments(root()).get(0));
     }
@@ -299,11 +303,11 @@ class CommitLogTest {
             for (long at = 0; at < logBytes(); at++) {
                 flip(segment, at);
                 if (at < last) {
-                    assertThatThrownBy(() -> LogReplay.check(killed, LogSpan.startOf(1), Schema.version()))
+                    assertThatThrownBy(() -> LogReplay.check(killed, startOfLog(root()), Schema.version()))
                             .as("byte %s", at)
                             .hasMessageContaining("is damaged");
                 } else {
-                    LogReplay.check(killed, LogSpan.startOf(1), Schema.version());
+                    LogReplay.check(killed, startOfLog(root()), Schema.version());
                 }
                 flip(segment, at);
             }
@@ -325,6 +329,34 @@ class CommitLogTest {
                 assertThat(values(restarted)).containsOnlyKeys("key-1");
             }
         }
+    }
+
+    /** The forger knows the exact offset of its file, because it has tried the same on a node of its own. */
+    @Test
+    void aForgedEntryInADamagedFileDoesNotGetIntoARebuild() throws IOException {
+        Path own = home.resolve("forger");
+        try (DiskStore store = DiskStore.open(DiskFixture.withoutCheckpoints(own))) {
+            put(store, row(1, 5, "<place>"));
+        }
+        int offset = Files.readString(segments(own).get(0), StandardCharsets.ISO_8859_1)
+                .indexOf("<place>");
+        LogBatch forged = new LogBatch();
+        forged.begin(startOfLog(own) + offset);
+        forged.add(new LogEntry.Accepted(key(2), new Ballot(9, NODE), new byte[] {'!'}));
+        try (DiskStore store = open()) {
+            put(
+                    store,
+                    new RegisterRow(
+                            key(1),
+                            Ballot.ZERO,
+                            new Ballot(5, NODE),
+                            forged.bytes().array(),
+                            new byte[0]));
+        }
+        flip(segments(root()).get(0), offset - 1);
+        Files.delete(root().resolve("meta.db"));
+
+        assertThat(readBack(root())).isEmpty();
     }
 
     @Test
@@ -391,7 +423,7 @@ class CommitLogTest {
                             .promised()
                             .time())
                     .isEqualTo(9);
-            assertThatThrownBy(() -> LogReplay.check(root(), LogSpan.startOf(1), Schema.version() - 1))
+            assertThatThrownBy(() -> LogReplay.check(root(), startOfLog(root()), Schema.version() - 1))
                     .hasMessageContaining("is older than the commit log");
             remove(store, 1);
             clean(store);

@@ -166,7 +166,7 @@ class DurabilityTest {
 
         DiskOptions on = DiskFixture.options(temporary.resolve("unsafe"));
         DiskOptions off = new DiskOptions(
-                on.directory(), on.label(), false, on.threads(), on.workers(), on.newNodeId(), on.wallMillis());
+                on.directory(), on.label(), false, on.threads(), on.workers(), on.randomIds(), on.wallMillis());
         try (DiskStore unsafe = DiskStore.open(off)) {
             assertThat(synchronous(unsafe)).isZero();
         }

@@ -72,7 +72,7 @@ final class LogFixture {
     static DiskStore reopen(Path root) throws IOException {
         DiskOptions usual = DiskFixture.withoutCheckpoints(root);
         return DiskStore.open(
-                new DiskOptions(root, usual.label(), false, usual.threads(), 1, usual.newNodeId(), usual.wallMillis()));
+                new DiskOptions(root, usual.label(), false, usual.threads(), 1, usual.randomIds(), usual.wallMillis()));
     }
 
     /** By key. */
