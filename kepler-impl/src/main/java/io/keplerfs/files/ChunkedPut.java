@@ -93,9 +93,19 @@ final class ChunkedPut {
     private CompletableFuture<FileInfo> commitHere() {
         Change.Write write = new Change.Write(manifest.toBytes(), false);
         return upload.hintsOfFastWrite(manifest)
+                .exceptionallyCompose(failure -> failedFuture(withoutHints(CompletionFailures.unwrap(failure))))
                 .thenCompose(hints -> writer.fastWrites()
                         .write(register, version, options.isRetry(), write, tables -> hints.forEach(tables::enqueue)))
                 .thenApply(value -> writer.fastInfo(register, manifest, value, upload.owners()));
+    }
+
+    private UnavailableException withoutHints(@Nullable Throwable failure) {
+        mayAppear = false;
+        return new UnavailableException(
+                "put " + ManifestCommitter.name(register)
+                        + ": this node could not record which owners lack its chunks (" + failure
+                        + "). Nothing was changed",
+                failure);
     }
 
     /** Only a refusal by the register proves that the chunks are not needed. */

@@ -39,6 +39,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -513,6 +514,39 @@ class ChunkLifeCycleTest {
     @SuppressWarnings("unchecked")
     private static CompletableFuture<Integer> collect(Store disk, Object[] given) {
         return disk.collect((List<ChunkId>) given[0]);
+    }
+
+    /** With so many chunks, the hints have transactions of their own. */
+    @Test
+    void aFastPutWhoseHintsCannotBeStoredIsUnavailableAndReleasesItsChunks() {
+        VirtualCluster cluster = new VirtualCluster(2, "NONE", ChunkLifeCycleTest::failingAtHints);
+        cluster.node(2).crash();
+        byte[] content = new byte[1100 * VirtualNode.CHUNK];
+        new Random(1).nextBytes(content);
+
+        Throwable failure = cluster.failureOf(
+                cluster.putLater(1, "a", content, PutOptions.defaults().withDurability(Durability.FAST)));
+
+        assertThat(failure).isInstanceOf(UnavailableException.class).hasMessageContaining("could not record");
+        ChunkId first = VirtualCluster.chunks(content).get(0);
+        cluster.until(() -> cluster.references(1, first).stream().noneMatch(Reference::isLive));
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Store failingAtHints(Store disk) {
+        return (Store) Proxy.newProxyInstance(
+                Store.class.getClassLoader(), new Class<?>[] {Store.class}, (self, method, given) -> {
+                    if (!method.getName().equals("write")) {
+                        return method.invoke(disk, given);
+                    }
+                    return disk.write(tables -> {
+                        Object result = ((Function<Store.Transaction, ?>) given[0]).apply(tables);
+                        if (tables.isQueued("chunk")) {
+                            throw new IllegalStateException("input/output error");
+                        }
+                        return result;
+                    });
+                });
     }
 
     @Test
