@@ -93,10 +93,12 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--timeout",
             paramLabel = "TIME",
             converter = Conversions.TimeConverter.class,
-            description = "Time after which a request counts as failed. Default: 5m.")
+            description = "Time after which a request is given up, checked every 0.2 s. Default: 5m.")
     private Duration timeout = Duration.ofMinutes(5);
 
-    @Option(names = "--fsyncs", description = "Count the fsyncs of the servers. Needs Linux, perf and usually root.")
+    @Option(
+            names = "--fsyncs",
+            description = "Count the fsyncs of the servers. Needs their pids, Linux, perf and usually root.")
     private boolean countsFsyncs;
 
     @Option(names = "--html", paramLabel = "FILE", description = "Also write a report with charts.")
@@ -150,6 +152,9 @@ public final class BenchCommand implements Callable<Integer> {
     private void checkOptions() {
         if (runs < 1 || timeout.isZero()) {
             throw new IllegalArgumentException("--runs and --timeout must be more than 0");
+        }
+        if (htmlFile.isPresent() && htmlFile.equals(jsonFile)) {
+            throw new IllegalArgumentException("--html and --json-file need a file each");
         }
         for (Path file : Stream.concat(htmlFile.stream(), jsonFile.stream()).toList()) {
             if (Files.isDirectory(file) || !Files.isWritable(file.resolveSibling("."))) {

@@ -27,6 +27,10 @@ final class FileSet {
         this.sizeBytes = sizeBytes;
     }
 
+    String prefix() {
+        return prefix;
+    }
+
     /** Returns the number of files for which a put was sent and no delete. */
     long remaining() {
         return puts.get() - deletes.get();

@@ -1,6 +1,7 @@
 package io.keplerfs.cli.bench;
 
 import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.Visible;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -55,7 +56,10 @@ final class Load {
                 senders.forEach(Sender::interruptIfLate);
             }
         }
-        return summarize(senders, now() - start.join());
+        // At a fixed rate the last request has its share of the time too, however soon it was answered.
+        long elapsed = now() - start.join();
+        long sent = senders.stream().mapToLong(sender -> sender.sent).sum();
+        return summarize(senders, Math.max(elapsed, pace.dueNanos(sent, elapsed)));
     }
 
     private long now() {
@@ -81,6 +85,12 @@ final class Load {
                         .orElse(""));
     }
 
+    /** A message quotes the server, and a proxy may echo the headers of the request. */
+    private static String fitForReports(Throwable failure) {
+        String message = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        return Visible.name(message.replaceAll("kfs_\\S+", "kfs_..."));
+    }
+
     /** The thread of one client. It owns its counters until it ends. */
     private final class Sender extends Thread {
         private final Client client;
@@ -88,6 +98,7 @@ final class Load {
         private final AtomicInteger connecting;
         private final LongStream.Builder latencies = LongStream.builder();
         private long[] itemsBySecond = new long[64];
+        private long sent;
         private long errors;
         private int errorsInARow;
         private String firstError = "";
@@ -157,6 +168,7 @@ final class Load {
         }
 
         private void record(long dueNanos, long endNanos, int items) {
+            sent++;
             latencies.add(endNanos - dueNanos);
             int second = (int) TimeUnit.NANOSECONDS.toSeconds(endNanos);
             if (second >= itemsBySecond.length) {
@@ -171,7 +183,7 @@ final class Load {
             if (errors++ == 0) {
                 firstError = late
                         ? "no answer within " + Amounts.seconds(timeout.toNanos()) + " (--timeout)"
-                        : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+                        : fitForReports(failure);
             }
         }
 

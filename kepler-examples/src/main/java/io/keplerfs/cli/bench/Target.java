@@ -73,11 +73,19 @@ final class Target {
             call("create the bucket", Client::createBucket);
             createdBucket = true;
         }
+        connectToEveryUrl();
         idleBytes = processes().largestResidentBytes();
         if (preloadedFiles > 0) {
             beginFileSet(PRELOADED_FILE_BYTES);
             fill(preloadedFiles, BULK_CLIENTS, stop);
         }
+    }
+
+    private void connectToEveryUrl() throws IOException, InterruptedException {
+        List<Client> onePerUrl =
+                clients(Math.max(1, description.list("url", ",").size()));
+        Load noRequest = new Load(Pace.counted(0, 0), timeout, () -> false);
+        requireSuccess("reach every server of", noRequest.run(onePerUrl, () -> (client, number) -> 0));
     }
 
     /** The following steps work on a new, empty set of files. */
@@ -125,7 +133,7 @@ final class Target {
     }
 
     private void delete(FileSet files) throws IOException, InterruptedException {
-        String task = "delete the files of the benchmark from";
+        String task = "delete the files below " + files.prefix() + " from";
         for (BenchFile file : files.uncertainFiles()) {
             call(task, client -> client.delete(file));
         }

@@ -65,7 +65,7 @@ record Workload(
     private static long size(Description line) {
         Matcher size = SIZE.matcher(line.firstWord());
         if (!size.matches()) {
-            throw line.invalid("a workload begins with a size such as 100B, 4KiB, 1MB or 1GB");
+            throw line.invalid("a workload begins with a size in whole units, such as 100B, 4KiB, 1MB or 1GB");
         }
         int power = size.group(2) == null ? 0 : 1 + "KMG".indexOf(size.group(2).toUpperCase(Locale.ROOT));
         return Long.parseLong(size.group(1)) * (long) Math.pow("i".equals(size.group(3)) ? 1024 : 1000, power);

@@ -159,6 +159,18 @@ class BenchTest {
     }
 
     @Test
+    void aDeadUrlIsRefusedBeforeTheFirstPut() {
+        Terminal.Result result =
+                terminal.run("bench", "-w", "1B ops=put files=9" + SHORT, "-t", s3.target() + ",http://127.0.0.1:1");
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.err())
+                .contains("cannot connect to http://127.0.0.1:1")
+                .doesNotContain("run 1");
+        assertThat(s3.stored).isEmpty();
+    }
+
+    @Test
     void aServerThatNeverAnswersEndsTheBenchmark() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Terminal.Result result =

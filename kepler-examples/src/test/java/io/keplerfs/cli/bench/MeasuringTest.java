@@ -51,6 +51,21 @@ class MeasuringTest {
     }
 
     @Test
+    void theThroughputIsNeverAboveTheRate() throws InterruptedException {
+        assertThat(run(Pace.counted(1, 2), (client, number) -> 1).itemsPerSecond())
+                .isLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void anErrorShowsNeitherAKeyNorAControlCharacter() throws InterruptedException {
+        Timings timings = run(Pace.counted(1, 0), (client, number) -> {
+            throw new IOException("Bearer kfs_id_secret \033[2J");
+        });
+
+        assertThat(timings.firstError()).isEqualTo("Bearer kfs_... \\u001b[2J");
+    }
+
+    @Test
     void failedRequestsAreNoThroughput() throws InterruptedException {
         Timings timings = run(Pace.counted(1000, 0), (client, number) -> {
             if (number >= 3) {
