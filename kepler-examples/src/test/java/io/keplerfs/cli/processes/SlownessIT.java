@@ -19,13 +19,20 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs three processes, with clients that do not read or send, and a disk that hangs. Mounting and freezing that disk needs root. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SlownessIT {
     /** A request that waits for slow clients takes 20 seconds and more. */
     private static final Duration NOT_HELD_UP = Duration.ofSeconds(18);
+
+    /** A node can write without its disk for at least half as long as it has run, see {@code HybridClock}. */
+    private static final Duration UPTIME_BEFORE_FREEZE = Duration.ofSeconds(40);
 
     private static final String BUCKET = "slowness";
     private static final long BIG_BYTES = 30_000_000;
@@ -35,6 +42,7 @@ class SlownessIT {
 
     private static boolean canFreeze;
     private static Daemons daemons;
+    private static long startedNanos;
 
     private final Http http = new Http();
     private final List<Socket> stalled = new ArrayList<>();
@@ -47,6 +55,7 @@ class SlownessIT {
                 && run("mkfs.ext4", "-q", "-F", image.toString())
                 && run("mount", "-o", "loop", image.toString(), disk.toString());
         daemons = Daemons.start(home, 3, Map.of("NETWORK", "local"));
+        startedNanos = System.nanoTime();
         new Http().createBucket(daemons.a(), BUCKET);
     }
 
@@ -117,16 +126,19 @@ class SlownessIT {
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(NOT_HELD_UP);
     }
 
+    /** Runs last, so that the other tests use the time that this one must wait. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void aNodeWithAHangingDiskIsDeadForTheOthersAndStillServesFiles() throws Exception {
         ToolCheck.require(canFreeze, "this test mounts and freezes a file system, which takes root on Linux");
         String disk = daemons.c().dataDirectory().toString();
+        await().atMost(Daemons.PATIENCE).until(() -> System.nanoTime() - startedNanos > UPTIME_BEFORE_FREEZE.toNanos());
         assertThat(run("fsfreeze", "--freeze", disk)).isTrue();
         try {
-            http.putSeeded(daemons.a(), BUCKET, "through-another", 2, BIG_BYTES);
             HttpResponse<String> put =
                     http.put(daemons.c(), BUCKET, "through-it", () -> new SeededStream(3, BIG_BYTES));
             assertThat(put.statusCode()).as(put.body()).isBetween(200, 201);
+            http.putSeeded(daemons.a(), BUCKET, "through-another", 2, BIG_BYTES);
             http.assertSeeded(daemons.b(), BUCKET, "through-it", 3, BIG_BYTES);
             http.assertSeeded(daemons.c(), BUCKET, "through-another", 2, BIG_BYTES);
             Daemons.awaitDead(daemons.a(), daemons.c());
