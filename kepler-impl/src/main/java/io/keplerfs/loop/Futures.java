@@ -15,6 +15,15 @@ public final class Futures {
         return CompletableFuture.allOf(items.stream().map(work).toArray(CompletableFuture[]::new));
     }
 
+    /** Starts the work for all items at once. Completes with true as soon as one does, and otherwise when all of it has ended. */
+    public static <T> CompletableFuture<Boolean> anyTrue(
+            Collection<T> items, Function<T, CompletableFuture<Boolean>> work) {
+        CompletableFuture<Boolean> found = new CompletableFuture<>();
+        CompletableFuture<Void> ended =
+                all(items, item -> work.apply(item).thenApply(yes -> yes && found.complete(true)));
+        return found.applyToEither(ended.thenApply(none -> found.isDone()), Function.identity());
+    }
+
     /** A step that is skipped if the step before has found nothing. */
     public static <T> Function<Optional<T>, CompletableFuture<Void>> ifPresent(
             Function<T, CompletableFuture<Void>> step) {

@@ -9,7 +9,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,22 +65,16 @@ public record DamagedRegisters(Loop loop, Store store, Registers registers) {
 
     private CompletableFuture<Boolean> repair(RegisterRow replacement) {
         return registers
-                .otherCopies(replacement.key(), TIMEOUT)
-                .thenCompose(copies -> restore(replacement.key(), copies.iterator()))
+                .tryOtherCopies(replacement.key(), TIMEOUT, copy -> restore(replacement.key(), copy))
                 .thenCompose(restored -> restored ? completedFuture(true) : replace(replacement));
     }
 
-    private CompletableFuture<Boolean> restore(RegisterKey key, Iterator<Found> copies) {
-        if (!copies.hasNext()) {
-            return completedFuture(false);
-        }
-        Found copy = copies.next();
-        return store.restoreDamaged(key, copy.accepted(), copy.value()).thenCompose(restored -> {
-            if (!restored) {
-                return restore(key, copies);
+    private CompletableFuture<Boolean> restore(RegisterKey key, Found copy) {
+        return store.restoreDamaged(key, copy.accepted(), copy.value()).thenApply(restored -> {
+            if (restored) {
+                log.warn("restored the damaged row of register {} from another owner; check the disk", key);
             }
-            log.warn("restored the damaged row of register {} from another owner; check the disk", key);
-            return completedFuture(true);
+            return restored;
         });
     }
 

@@ -17,11 +17,11 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Changes, reads and lists registers, whether this node owns them or not. All methods return at once, and the futures
@@ -151,26 +151,25 @@ public final class Registers {
                 .thenApply(done -> new WriteFateResult(proposal.fate(), done.value()));
     }
 
-    /** Asks each other owner for its value, chosen or not. Those that do not answer are left out. */
-    CompletableFuture<List<RegisterAnswer.Found>> otherCopies(RegisterKey key, Duration timeout) {
+    /**
+     * Asks each other owner for its value, chosen or not, and tries each as it arrives. Completes with true at the first one that
+     * fits, and with false when no owner is left.
+     */
+    CompletableFuture<Boolean> tryOtherCopies(
+            RegisterKey key, Duration timeout, Function<RegisterAnswer.Found, CompletableFuture<Boolean>> fits) {
         return onLoop(() -> {
             OwnerSets now = acceptors.ownersOf(key);
             Message query = new RegisterRequest.Query(now.stage(), key, true).encode();
             List<NodeId> others = now.owners().stream()
                     .filter(owner -> !owner.equals(acceptors.self()) && acceptors.reachable(owner))
                     .toList();
-            List<RegisterAnswer.Found> copies = new ArrayList<>();
-            Function<NodeId, CompletableFuture<?>> ask = owner -> {
-                CompletableFuture<Boolean> answered = new CompletableFuture<>();
+            return Futures.anyTrue(others, owner -> {
+                CompletableFuture<@Nullable RegisterAnswer> answered = new CompletableFuture<>();
                 acceptors.ask(
-                        owner,
-                        query,
-                        acceptors.deadline(timeout),
-                        (answer, failure) ->
-                                answered.complete(answer instanceof RegisterAnswer.Found found && copies.add(found)));
-                return answered;
-            };
-            return Futures.all(others, ask).thenApply(all -> copies);
+                        owner, query, acceptors.deadline(timeout), (answer, failure) -> answered.complete(answer));
+                return answered.thenCompose(answer ->
+                        answer instanceof RegisterAnswer.Found copy ? fits.apply(copy) : completedFuture(false));
+            });
         });
     }
 

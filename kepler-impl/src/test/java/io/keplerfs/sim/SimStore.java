@@ -262,6 +262,19 @@ public final class SimStore implements Store {
         return new RegisterRow(damaged.key(), above, Ballot.ZERO, new byte[0], new byte[0]);
     }
 
+    /** The ballot stands for the checksum. In every other row more than the value is damaged, so no copy fits. */
+    @Override
+    public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
+        return write(tables -> {
+            RegisterRow row = ((SimTransaction) tables).stored(key);
+            boolean fits = SimTables.isDamaged(row) && row.accepted().equals(accepted) && accepted.millis() % 2 == 0;
+            if (fits) {
+                tables.putRegister(new RegisterRow(key, row.promised(), accepted, value, row.memory()));
+            }
+            return fits;
+        });
+    }
+
     @Override
     public CompletableFuture<Boolean> replaceDamaged(RegisterRow row) {
         return write(tables -> {

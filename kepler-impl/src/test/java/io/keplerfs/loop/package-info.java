@@ -1,0 +1,4 @@
+@NullMarked
+package io.keplerfs.loop;
+
+import org.jspecify.annotations.NullMarked;
