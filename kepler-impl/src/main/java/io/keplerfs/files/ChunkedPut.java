@@ -12,6 +12,7 @@ import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.Change;
 import io.keplerfs.register.ChangeResult;
+import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -101,11 +102,11 @@ final class ChunkedPut {
 
     private UnavailableException withoutHints(@Nullable Throwable failure) {
         mayAppear = false;
-        return new UnavailableException(
-                "put " + ManifestCommitter.name(register)
-                        + ": this node could not record which owners lack its chunks (" + failure
-                        + "). Nothing was changed",
-                failure);
+        String message = "put " + ManifestCommitter.name(register)
+                + ": this node could not record which owners lack its chunks (" + failure + "). Nothing was changed";
+        return failure instanceof DiskFullException
+                ? UnavailableException.noSpace(message, failure)
+                : new UnavailableException(message, failure);
     }
 
     /** Only a refusal by the register proves that the chunks are not needed. */

@@ -19,12 +19,14 @@ import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.View;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -45,6 +47,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that no needed chunk is ever deleted, and that no other chunk stays. Runs whole nodes under virtual time, with days of
@@ -517,9 +520,11 @@ class ChunkLifeCycleTest {
     }
 
     /** With so many chunks, the hints have transactions of their own. */
-    @Test
-    void aFastPutWhoseHintsCannotBeStoredIsUnavailableAndReleasesItsChunks() {
-        VirtualCluster cluster = new VirtualCluster(2, "NONE", ChunkLifeCycleTest::failingAtHints);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFastPutWhoseHintsCannotBeStoredIsUnavailableAndReleasesItsChunks(boolean full) {
+        IOException refusal = full ? new DiskFullException("disk full") : new IOException("input/output error");
+        VirtualCluster cluster = new VirtualCluster(2, "NONE", disk -> failingAtHints(disk, refusal));
         cluster.node(2).crash();
         byte[] content = new byte[1100 * VirtualNode.CHUNK];
         new Random(1).nextBytes(content);
@@ -528,12 +533,13 @@ class ChunkLifeCycleTest {
                 cluster.putLater(1, "a", content, PutOptions.defaults().withDurability(Durability.FAST)));
 
         assertThat(failure).isInstanceOf(UnavailableException.class).hasMessageContaining("could not record");
+        assertThat(((UnavailableException) failure).isNoSpace()).isEqualTo(full);
         ChunkId first = VirtualCluster.chunks(content).get(0);
         cluster.until(() -> cluster.references(1, first).stream().noneMatch(Reference::isLive));
     }
 
     @SuppressWarnings("unchecked")
-    private static Store failingAtHints(Store disk) {
+    private static Store failingAtHints(Store disk, IOException refusal) {
         return (Store) Proxy.newProxyInstance(
                 Store.class.getClassLoader(), new Class<?>[] {Store.class}, (self, method, given) -> {
                     if (!method.getName().equals("write")) {
@@ -542,7 +548,7 @@ class ChunkLifeCycleTest {
                     return disk.write(tables -> {
                         Object result = ((Function<Store.Transaction, ?>) given[0]).apply(tables);
                         if (tables.isQueued("chunk")) {
-                            throw new IllegalStateException("input/output error");
+                            throw new CompletionException(refusal);
                         }
                         return result;
                     });
