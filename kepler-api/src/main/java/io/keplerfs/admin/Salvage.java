@@ -77,8 +77,8 @@ public interface Salvage extends AutoCloseable {
      * @param deleted number of deleted files, those in deleted buckets included
      * @param conflicts number of losing versions of {@linkplain io.keplerfs.Conflict conflicts}. They are not restored
      * @param overtaken number of acknowledged fast writes that lost against a newer version. They are not restored
-     * @param unreadable names of files with a damaged record in every source, which are not restored. One more entry stands
-     *     for all files whose names are lost too. Reading and restoring
+     * @param unreadable names of files whose newest record is damaged in every source. They are restored in an older
+     *     version, or not at all. One more entry stands for all files whose names are lost too. Reading and restoring
      *     files may find more of them
      * @param sources the sources, in the order given
      */

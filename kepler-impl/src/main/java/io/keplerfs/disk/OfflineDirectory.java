@@ -71,7 +71,8 @@ public final class OfflineDirectory implements Closeable {
         if (Stream.of("chunks", CommitLog.DIRECTORY, OldJournal.DIRECTORY)
                 .map(source::resolve)
                 .noneMatch(Files::isDirectory)) {
-            throw new IOException(source + " is neither a data directory nor a backup of meta.db");
+            throw new IOException(
+                    source + " is neither a data directory nor a backup of meta.db. Leave out a disk that is empty");
         }
         // A directory without write permission has no running node, so it needs no lock.
         DirectoryLock lock = Files.isWritable(source) ? DirectoryLock.take(source, "rebuild", nowMillis) : null;

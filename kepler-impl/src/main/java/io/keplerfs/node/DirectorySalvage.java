@@ -23,9 +23,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -47,7 +49,7 @@ final class DirectorySalvage implements Salvage {
     private final TreeMap<RegisterKey, RegisterCopies> files = new TreeMap<>(ORDER);
 
     private final TreeSet<String> buckets = new TreeSet<>();
-    private final List<String> unreadable = new ArrayList<>();
+    private final Set<String> unreadable = new LinkedHashSet<>();
     private final List<Source> read = new ArrayList<>();
     private long bytes;
     private long deleted;
@@ -134,10 +136,16 @@ final class DirectorySalvage implements Salvage {
     /** Counts a register by its kind. Returns false if all its copies are damaged. */
     private boolean sort(RegisterKey key, RegisterCopies copies) {
         boolean known = SalvagedVersionReader.isFile(key) ? sortFile(key, copies) : sortRecord(key, copies);
-        if (!known) {
-            unreadable.add(name(key) + ": " + copies.damage());
-        }
+        noteLoss(key, copies, known);
         return known;
+    }
+
+    private void noteLoss(RegisterKey key, RegisterCopies copies, boolean readable) {
+        if (!readable) {
+            unreadable.add(name(key) + ": " + copies.damage());
+        } else if (copies.isOlder()) {
+            unreadable.add("the last put or delete of " + name(key) + ". An OLDER version takes its place");
+        }
     }
 
     private boolean sortFile(RegisterKey key, RegisterCopies copies) {
@@ -213,12 +221,7 @@ final class DirectorySalvage implements Salvage {
     /** Returns the version of a file. Notes and skips one that has become unreadable since the start. */
     private Optional<SalvagedVersionReader> readable(Map.Entry<RegisterKey, RegisterCopies> file) {
         Optional<SalvagedVersionReader> version = file.getValue().version();
-        if (version.isEmpty()) {
-            String lost = name(file.getKey()) + ": " + file.getValue().damage();
-            if (!unreadable.contains(lost)) {
-                unreadable.add(lost);
-            }
-        }
+        noteLoss(file.getKey(), file.getValue(), version.isPresent());
         return version;
     }
 

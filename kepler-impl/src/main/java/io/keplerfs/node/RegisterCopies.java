@@ -22,6 +22,7 @@ final class RegisterCopies {
     private final RegisterKey key;
     private final List<Copy> copies = new ArrayList<>(2);
     private String damage = "";
+    private boolean older;
 
     /** Reads the bytes of one copy. */
     @FunctionalInterface
@@ -80,7 +81,7 @@ final class RegisterCopies {
             Copy copy = remaining.next();
             try {
                 T decoded = decode.apply(copy.reader.value(copy.place));
-                noteIfOlder(copy, damaged);
+                older |= damaged != null && damaged.place.ballot().compareTo(copy.place.ballot()) > 0;
                 return Optional.of(decoded);
             } catch (IOException | RuntimeException failure) {
                 // Damaged bytes without a checksum can fail in any part of the parser.
@@ -103,11 +104,9 @@ final class RegisterCopies {
         return version;
     }
 
-    private void noteIfOlder(Copy used, @Nullable Copy damaged) {
-        if (damaged != null && damaged.place.ballot().compareTo(used.place.ballot()) > 0) {
-            used.source.note("an OLDER version of " + key.bucket() + "/" + key.key()
-                    + " is used from here, because the newest one is damaged in every source");
-        }
+    /** Whether a read has found the newest version damaged in every source, and has taken an older one. */
+    boolean isOlder() {
+        return older;
     }
 
     String damage() {

@@ -82,7 +82,8 @@ public final class RedundancyCheck {
     public CompletableFuture<Optional<String>> obstacle() {
         Optional<View> settled = node.settledView();
         if (settled.isEmpty()) {
-            return CompletableFuture.completedFuture(Optional.of("ownership is moving to other nodes"));
+            String damage = node.store().awaitsRepair() ? ", and damaged metadata on this node may hold it up" : "";
+            return CompletableFuture.completedFuture(Optional.of("ownership is moving to other nodes" + damage));
         }
         View view = settled.get();
         int owners = view.owners().size();

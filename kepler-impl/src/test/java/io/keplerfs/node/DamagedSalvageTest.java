@@ -3,7 +3,6 @@ package io.keplerfs.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.io.MoreFiles;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerNode;
@@ -46,16 +45,19 @@ class DamagedSalvageTest {
         for (int i = 0; i < FILES; i++) {
             expected.put("file-" + i, "<content " + i + "> " + TEXT);
         }
-        KeplerOptions options = KeplerOptions.local("solo", whole)
-                .httpPort(KeplerOptions.NO_HTTP)
-                .build();
-        try (KeplerNode node = KeplerNode.start(options)) {
+        try (KeplerNode node = start()) {
             Bucket bucket = node.cluster().createBucket("photos");
             for (Map.Entry<String, String> file : expected.entrySet()) {
                 bucket.put(file.getKey(), file.getValue().getBytes(UTF_8));
             }
             NodeAdmin.of(node).backup(home.resolve("backup.db"));
         }
+    }
+
+    private KeplerNode start() throws IOException {
+        return KeplerNode.start(KeplerOptions.local("solo", whole)
+                .httpPort(KeplerOptions.NO_HTTP)
+                .build());
     }
 
     private Path copyOf(Path directory, String name) throws IOException {
@@ -112,7 +114,7 @@ class DamagedSalvageTest {
     void aGapInALogIsReportedAlthoughNoDatabaseNamesTheFile() throws IOException {
         Path bare = copyOf(whole, "bare");
         Files.delete(bare.resolve("meta.db"));
-        Path segment = MoreFiles.listFiles(bare.resolve("commitlog")).get(0);
+        Path segment = DiskCluster.onlySegment(bare);
         String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
         Files.writeString(segment, log.replace("<content 7>", "<content ?>"), StandardCharsets.ISO_8859_1);
 
@@ -124,6 +126,25 @@ class DamagedSalvageTest {
                     .as("nothing proves that the other source has all")
                     .hasSize(1);
             assertThat(read(both)).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void anOlderVersionInPlaceOfADamagedOneCountsAsALoss() throws IOException {
+        Path stale = copyOf(whole, "stale");
+        try (KeplerNode node = start()) {
+            node.cluster().bucket("photos").put("file-7", ("<newest> " + TEXT).getBytes(UTF_8));
+        }
+        Path segment = DiskCluster.onlySegment(whole);
+        String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
+        Files.writeString(segment, log.replace("<newest>", "<newes?>"), StandardCharsets.ISO_8859_1);
+
+        try (Salvage salvage = Salvage.open(List.of(whole, stale))) {
+            assertThat(read(salvage)).isEqualTo(expected);
+            assertThat(salvage.summary().unreadable())
+                    .singleElement()
+                    .asString()
+                    .contains("photos/file-7", "OLDER");
         }
     }
 

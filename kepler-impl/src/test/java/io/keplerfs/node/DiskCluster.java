@@ -3,6 +3,8 @@ package io.keplerfs.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.MoreCollectors;
+import com.google.common.io.MoreFiles;
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
@@ -30,20 +32,13 @@ final class DiskCluster implements AutoCloseable {
     private final InMemoryNetwork network = InMemoryNetwork.create();
     private final List<KeplerNode> nodes = new ArrayList<>();
     private final List<Store> stores = new ArrayList<>();
+    private final RetentionTimes ages;
 
     /** @param directories data directory of each node */
     DiskCluster(List<Path> directories, RetentionTimes ages) throws IOException {
+        this.ages = ages;
         for (Path directory : directories) {
-            String label = "n" + nodes.size();
-            DiskStore store = DiskStore.open(new DiskOptions(
-                    directory, label, true, Thread::new, 4, UUID::randomUUID, System::currentTimeMillis));
-            stores.add(store);
-            KeplerOptions.Builder options =
-                    KeplerOptions.inMemory(label, network).store(() -> store).chunkSizeBytes(CHUNK);
-            if (!nodes.isEmpty()) {
-                options.seeds("127.0.0.1:4000");
-            }
-            nodes.add(new NodeStartup(options.build(), ages).start());
+            add(directory);
         }
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(nodes).allSatisfy(node -> {
@@ -53,6 +48,20 @@ final class DiskCluster implements AutoCloseable {
                             .hasSize(directories.size());
                 }));
         nodes.get(0).cluster().createBucket(BUCKET);
+    }
+
+    /** Starts another node, and does not wait until it owns data. */
+    void add(Path directory) throws IOException {
+        String label = "n" + nodes.size();
+        DiskStore store = DiskStore.open(
+                new DiskOptions(directory, label, true, Thread::new, 4, UUID::randomUUID, System::currentTimeMillis));
+        stores.add(store);
+        KeplerOptions.Builder options =
+                KeplerOptions.inMemory(label, network).store(() -> store).chunkSizeBytes(CHUNK);
+        if (!nodes.isEmpty()) {
+            options.seeds("127.0.0.1:4000");
+        }
+        nodes.add(new NodeStartup(options.build(), ages).start());
     }
 
     Bucket bucket(int node) {
@@ -65,6 +74,13 @@ final class DiskCluster implements AutoCloseable {
 
     Store store(int node) {
         return stores.get(node);
+    }
+
+    /** The commit log of a data directory with few files. Spare files lie beside it. */
+    static Path onlySegment(Path directory) throws IOException {
+        return MoreFiles.listFiles(directory.resolve("commitlog")).stream()
+                .filter(file -> file.toString().endsWith(".seg"))
+                .collect(MoreCollectors.onlyElement());
     }
 
     static byte[] content(int seed, int chunks) {

@@ -4,7 +4,6 @@ import static io.keplerfs.node.DiskCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.io.MoreFiles;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -207,19 +206,28 @@ class ScrubIT {
         }
     }
 
-    /** Changes one bit of the content of a small file. SQLite does not notice. */
-    private static byte[] changeABitOf(String key, Statement sql) throws SQLException {
+    /** Other connections see a row some seconds after its write. */
+    private static byte[] awaitValueOf(String key, Statement sql) throws SQLException {
         sql.execute("PRAGMA busy_timeout = 10000");
-        // Other connections see a row some seconds after its write.
-        byte[] value = await().atMost(DiskCluster.PATIENCE)
+        return await().atMost(DiskCluster.PATIENCE)
                 .ignoreExceptionsInstanceOf(AssertionError.class)
                 .until(() -> valueOf(key, sql), found -> found.length > 0);
-        byte[] damaged = value.clone();
-        damaged[value.length - 1] ^= 8;
+    }
+
+    /** No copy of the value fits the row afterwards. Returns the value that it had. */
+    private static byte[] damageHistoryOf(String key, Statement sql) throws SQLException {
+        byte[] value = awaitValueOf(key, sql);
+        sql.executeUpdate("UPDATE files SET memory = x'ff', value = x'' WHERE key = '" + key + "'");
+        return value;
+    }
+
+    /** Changes one bit of the content of a small file. SQLite does not notice. */
+    private static void changeABitOf(String key, Statement sql) throws SQLException {
+        byte[] damaged = awaitValueOf(key, sql);
+        damaged[damaged.length - 1] ^= 8;
         assertThat(sql.executeUpdate("UPDATE files SET value = x'"
                         + HexFormat.of().formatHex(damaged) + "' WHERE key = '" + key + "'"))
                 .isEqualTo(1);
-        return value;
     }
 
     private static byte[] valueOf(String key, Statement sql) throws SQLException {
@@ -240,7 +248,7 @@ class ScrubIT {
             cluster.bucket(0).put("note", new byte[] {7}, PutOptions.defaults().withDurability(Durability.ALL));
             try (Connection database = database(root.resolve("a"));
                     Statement sql = database.createStatement()) {
-                byte[] value = changeABitOf("note", sql);
+                byte[] value = damageHistoryOf("note", sql);
 
                 for (int node = 0; node < 3; node++) {
                     assertThat(cluster.read(node, "note")).containsExactly(7);
@@ -290,10 +298,28 @@ class ScrubIT {
         }
     }
 
+    @Test
+    void aNodeSaysThatItsDamagedRegisterHoldsUpAJoin() throws Exception {
+        try (DiskCluster pair =
+                new DiskCluster(directories(2), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+            pair.bucket(0).put("note", new byte[] {7});
+            try (Connection database = database(root.resolve("a"));
+                    Statement sql = database.createStatement()) {
+                damageHistoryOf("note", sql);
+            }
+
+            pair.add(root.resolve("c"));
+
+            await().atMost(DiskCluster.PATIENCE)
+                    .untilAsserted(() -> assertThat(pair.node(0).health().reason())
+                            .contains("ownership is moving", "damaged metadata"));
+        }
+    }
+
     private void damageLogOfFirstNode(DiskCluster cluster) throws IOException {
         // The check commits meta.db, so no replay needs the entry.
         cluster.store(0).checkTables().join();
-        Path segment = MoreFiles.listFiles(root.resolve("a/commitlog")).get(0);
+        Path segment = DiskCluster.onlySegment(root.resolve("a"));
         try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
             file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(LOGGED));
             file.write('O');

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "All nodes lost it. Give every data directory, and backups of metadata if you have them:",
             "  kepler rebuild --list data/node-a data/node-b data/node-c",
             "  kepler rebuild --into http://127.0.0.1:3001 data/node-a data/node-b data/node-c",
-            "Exit code 7 means that some files are incomplete. Their names are printed."
+            "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed."
         })
 public final class RebuildCommand implements Callable<Integer> {
     /** The action. Exactly one is required. */
@@ -94,7 +94,7 @@ public final class RebuildCommand implements Callable<Integer> {
             after.unreadable().stream()
                     .filter(name -> !found.unreadable().contains(name))
                     .forEach(name -> output.note("not readable: " + name));
-            output.result(() -> results.text(action.list), () -> results.json(after));
+            output.result(() -> results.text(action.list, after), () -> results.json(after));
             return results.exitCode(after).code();
         }
     }
@@ -181,13 +181,14 @@ public final class RebuildCommand implements Callable<Integer> {
             return counts.getOrDefault(outcome, 0);
         }
 
-        String text(boolean listed) {
+        String text(boolean listed, Salvage.Summary found) {
             return count(Outcome.RESTORED)
                     + (listed
                             ? " files are whole, "
                             : " files restored, " + count(Outcome.ALREADY_PRESENT) + " were there, ")
                     + (listed ? "" : count(Outcome.OTHER_VERSION_PRESENT) + " in another version, ")
-                    + count(Outcome.INCOMPLETE) + " incomplete";
+                    + count(Outcome.INCOMPLETE) + " incomplete, "
+                    + found.unreadable().size() + " not readable";
         }
 
         JsonObject json(Salvage.Summary found) {

@@ -211,7 +211,7 @@ class RebuildIT {
         assertThat(kepler(7, with(directories, "rebuild", "--list")))
                 .contains("INCOMPLETE tests/large")
                 .contains(chunk.getFileName().toString())
-                .contains("1 incomplete");
+                .contains("1 incomplete, 0 not readable");
     }
 
     private static Path largestChunk(Path directory) throws IOException {
