@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,6 +44,7 @@ import picocli.CommandLine.Spec;
             "",
             "A target is one of these:",
             "  local [nodes=3] [jar=FILE] [jvm=OPTION...] [set=VARIABLE=VALUE...]   new processes, called over HTTP",
+            "                           with -Xmx512m, and with kepler.options unless jvm names other options",
             "  embedded [nodes=3]       new nodes in this process, called through the Java API",
             "  http url=URL,...         a running cluster. Reads KEPLER_KEY and KEPLER_CA_FILE",
             "  s3 url=URL,...           reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_CA_BUNDLE",
@@ -149,14 +152,15 @@ public final class BenchCommand implements Callable<Integer> {
         return (succeeded ? ExitCode.OK : ExitCode.FAILED).code();
     }
 
-    private void checkOptions() {
+    private void checkOptions() throws IOException {
         if (runs < 1 || timeout.isZero()) {
             throw new IllegalArgumentException("--runs and --timeout must be more than 0");
         }
-        if (htmlFile.isPresent() && htmlFile.equals(jsonFile)) {
-            throw new IllegalArgumentException("--html and --json-file need a file each");
-        }
+        Set<String> names = new HashSet<>();
         for (Path file : Stream.concat(htmlFile.stream(), jsonFile.stream()).toList()) {
+            if (!names.add(file.toFile().getCanonicalPath())) {
+                throw new IllegalArgumentException("--html and --json-file need a file each, but both name " + file);
+            }
             if (Files.isDirectory(file) || !Files.isWritable(file.resolveSibling("."))) {
                 throw new IllegalArgumentException("cannot write " + file + ". Name a file in a writable directory");
             }

@@ -34,7 +34,8 @@ final class LocalServers implements Servers {
         if (jar.isPresent() && !Files.isRegularFile(jar.get())) {
             throw line.invalid(jar.get() + " is no file");
         }
-        jvmOptions.addAll(line.list("jvm", "\\s+(?=-)"));
+        List<String> chosen = line.list("jvm", "\\s+(?=-)");
+        jvmOptions.addAll(chosen.isEmpty() ? NodeProcess.shippedOptions() : chosen);
         for (String setting : line.list("set", "\\s+")) {
             String[] pair = setting.split("=", 2);
             if (pair.length < 2) {

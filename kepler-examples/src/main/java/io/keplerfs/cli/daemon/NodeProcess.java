@@ -2,6 +2,9 @@ package io.keplerfs.cli.daemon;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +57,18 @@ public final class NodeProcess implements AutoCloseable {
                         builder.environment().keySet().removeAll(List.of(variable.name(), variable.name() + "_FILE")));
         builder.environment().putAll(settings);
         return new NodeProcess(builder.start());
+    }
+
+    /** The options of the JVM in {@code kepler.options}, which the build puts beside the jar. */
+    public static List<String> shippedOptions() {
+        try (InputStream file = NodeProcess.class.getResourceAsStream("kepler.options")) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith("-"))
+                    .toList();
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
     }
 
     public long pid() {

@@ -159,6 +159,17 @@ class BenchTest {
     }
 
     @Test
+    void oneFileCannotHoldBothReports() {
+        Path report = directory.resolve("report");
+
+        Terminal.Result result = terminal.run(
+                "bench", "--html=" + report, "--json-file=" + directory.resolve("./report"), "-t", s3.target());
+
+        assertThat(result.exitCode()).isEqualTo(2);
+        assertThat(result.err()).contains("need a file each");
+    }
+
+    @Test
     void aDeadUrlIsRefusedBeforeTheFirstPut() {
         Terminal.Result result =
                 terminal.run("bench", "-w", "1B ops=put files=9" + SHORT, "-t", s3.target() + ",http://127.0.0.1:1");

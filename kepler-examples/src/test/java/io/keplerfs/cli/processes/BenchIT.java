@@ -104,6 +104,12 @@ class BenchIT {
         try {
             await().atMost(Daemons.PATIENCE)
                     .until(() -> !bench.isAlive() || Files.readString(log).contains("warm-up"));
+            List<String> shipped = Files.readAllLines(Daemon.JAR.resolveSibling("kepler.options"));
+            ProcessHandle node = bench.children().findFirst().orElseThrow();
+            assertThat(node.info().arguments().orElseThrow())
+                    .containsAll(shipped.stream()
+                            .filter(line -> line.startsWith("-"))
+                            .toList());
             bench.destroy();
             assertThat(bench.waitFor(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
