@@ -12,7 +12,6 @@ import io.keplerfs.admin.Salvage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -114,9 +113,7 @@ class DamagedSalvageTest {
     void aGapInALogIsReportedAlthoughNoDatabaseNamesTheFile() throws IOException {
         Path bare = copyOf(whole, "bare");
         Files.delete(bare.resolve("meta.db"));
-        Path segment = DiskCluster.onlySegment(bare);
-        String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
-        Files.writeString(segment, log.replace("<content 7>", "<content ?>"), StandardCharsets.ISO_8859_1);
+        DiskCluster.damageLog(bare, "<content 7>");
 
         try (Salvage alone = Salvage.open(List.of(bare))) {
             assertThat(alone.summary().unreadable()).singleElement().asString().contains("missing or older");
@@ -135,9 +132,7 @@ class DamagedSalvageTest {
         try (KeplerNode node = start()) {
             node.cluster().bucket("photos").put("file-7", ("<newest> " + TEXT).getBytes(UTF_8));
         }
-        Path segment = DiskCluster.onlySegment(whole);
-        String log = Files.readString(segment, StandardCharsets.ISO_8859_1);
-        Files.writeString(segment, log.replace("<newest>", "<newes?>"), StandardCharsets.ISO_8859_1);
+        DiskCluster.damageLog(whole, "<newest>");
 
         try (Salvage salvage = Salvage.open(List.of(whole, stale))) {
             assertThat(read(salvage)).isEqualTo(expected);

@@ -16,6 +16,9 @@ import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,11 +79,16 @@ final class DiskCluster implements AutoCloseable {
         return stores.get(node);
     }
 
-    /** The commit log of a data directory with few files. Spare files lie beside it. */
-    static Path onlySegment(Path directory) throws IOException {
-        return MoreFiles.listFiles(directory.resolve("commitlog")).stream()
+    /** Changes one byte where the text occurs last in the commit log of a data directory with few files. */
+    static void damageLog(Path directory, String text) throws IOException {
+        // Spare files lie beside the segment.
+        Path segment = MoreFiles.listFiles(directory.resolve("commitlog")).stream()
                 .filter(file -> file.toString().endsWith(".seg"))
                 .collect(MoreCollectors.onlyElement());
+        try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
+            file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(text));
+            file.write('?');
+        }
     }
 
     static byte[] content(int seed, int chunks) {

@@ -11,7 +11,6 @@ import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,7 +46,7 @@ class ScrubIT {
     private static final int CHUNKS_PER_FILE = 6;
     private static final int DAMAGED = 50;
     /** A round every five seconds, which is the fastest that the minimum rate allows with so few bytes. */
-    private static final RetentionTimes AGES = new RetentionTimes(
+    private static final RetentionTimes FAST_SCRUB = new RetentionTimes(
             Duration.ofSeconds(30),
             Duration.ofHours(1),
             Duration.ofDays(1),
@@ -57,6 +56,9 @@ class ScrubIT {
             Duration.ofHours(1),
             Duration.ofMinutes(5),
             Duration.ofSeconds(10));
+
+    /** A round takes 30 days, so a test ends before the scrub finds its damage. */
+    private static final RetentionTimes SLOW_SCRUB = RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1));
 
     @TempDir
     private Path root;
@@ -83,7 +85,7 @@ class ScrubIT {
 
     @Test
     void fiftyFlippedBitsAndFiftyDeletedFilesAreRepairedAndNoReadReturnsAWrongByte() throws Exception {
-        try (DiskCluster cluster = new DiskCluster(directories(3), AGES)) {
+        try (DiskCluster cluster = new DiskCluster(directories(3), FAST_SCRUB)) {
             for (int i = 0; i < FILES; i++) {
                 cluster.bucket(i % 3).put("file-" + i, content(i, CHUNKS_PER_FILE));
             }
@@ -139,7 +141,7 @@ class ScrubIT {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aReaderOrTheScrubHasAnUnreadableFileReplaced(boolean byReader) throws Exception {
-        RetentionTimes times = byReader ? RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)) : AGES;
+        RetentionTimes times = byReader ? SLOW_SCRUB : FAST_SCRUB;
         try (DiskCluster cluster = new DiskCluster(directories(3), times)) {
             cluster.bucket(0).put("file", content(1, 2), PutOptions.defaults().withDurability(Durability.ALL));
             Path bad = chunkFiles(root.resolve("a")).get(0);
@@ -160,8 +162,7 @@ class ScrubIT {
     /** The rows of two nodes still say that they have the chunks. */
     @Test
     void aPutCountsOnlyCopiesWhoseFilesAreThere() throws Exception {
-        try (DiskCluster cluster =
-                new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster cluster = new DiskCluster(directories(3), SLOW_SCRUB)) {
             cluster.bucket(0).put("first", content(1, 2));
             await().atMost(DiskCluster.PATIENCE).untilAsserted(() -> {
                 for (int node = 0; node < 3; node++) {
@@ -190,8 +191,7 @@ class ScrubIT {
     void contentWhoseOnlyCopyIsDamagedIsStoredAgainBeforeItsAck() throws Exception {
         for (Durability durability : List.of(Durability.QUORUM, Durability.FAST)) {
             Path home = Files.createDirectory(root.resolve(durability.word()));
-            try (DiskCluster alone =
-                    new DiskCluster(List.of(home), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+            try (DiskCluster alone = new DiskCluster(List.of(home), SLOW_SCRUB)) {
                 alone.bucket(0).put("first", content(1, 2));
                 flipABit(chunkFiles(home).get(0), new Random(3));
                 Files.delete(chunkFiles(home).get(1));
@@ -243,8 +243,7 @@ class ScrubIT {
 
     @Test
     void aDamagedRegisterIsReplacedWithTheHelpOfTheOtherOwners() throws Exception {
-        try (DiskCluster cluster =
-                new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster cluster = new DiskCluster(directories(3), SLOW_SCRUB)) {
             cluster.bucket(0).put("note", new byte[] {7}, PutOptions.defaults().withDurability(Durability.ALL));
             try (Connection database = database(root.resolve("a"));
                     Statement sql = database.createStatement()) {
@@ -264,8 +263,7 @@ class ScrubIT {
     @Test
     void aDamagedValueInTheCommitLogComesBackFromTheOtherOwners() throws Exception {
         byte[] content = LOGGED.getBytes(StandardCharsets.ISO_8859_1);
-        try (DiskCluster cluster =
-                new DiskCluster(directories(3), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster cluster = new DiskCluster(directories(3), SLOW_SCRUB)) {
             cluster.bucket(0).put("note", content, PutOptions.defaults().withDurability(Durability.ALL));
             assertThat(cluster.node(1).awaitRedundant(3, DiskCluster.PATIENCE)).isTrue();
             damageLogOfFirstNode(cluster);
@@ -284,8 +282,7 @@ class ScrubIT {
     @Test
     void aSingleOtherOwnerRestoresADamagedValue() throws Exception {
         byte[] content = LOGGED.getBytes(StandardCharsets.ISO_8859_1);
-        try (DiskCluster pair =
-                new DiskCluster(directories(2), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster pair = new DiskCluster(directories(2), SLOW_SCRUB)) {
             pair.bucket(0).put("note", content);
             damageLogOfFirstNode(pair);
 
@@ -300,8 +297,7 @@ class ScrubIT {
 
     @Test
     void aNodeSaysThatItsDamagedRegisterHoldsUpAJoin() throws Exception {
-        try (DiskCluster pair =
-                new DiskCluster(directories(2), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster pair = new DiskCluster(directories(2), SLOW_SCRUB)) {
             pair.bucket(0).put("note", new byte[] {7});
             try (Connection database = database(root.resolve("a"));
                     Statement sql = database.createStatement()) {
@@ -319,18 +315,13 @@ class ScrubIT {
     private void damageLogOfFirstNode(DiskCluster cluster) throws IOException {
         // The check commits meta.db, so no replay needs the entry.
         cluster.store(0).checkTables().join();
-        Path segment = DiskCluster.onlySegment(root.resolve("a"));
-        try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-            file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(LOGGED));
-            file.write('O');
-        }
+        DiskCluster.damageLog(root.resolve("a"), LOGGED);
     }
 
     /** Reads fail until then, and return no wrong byte. */
     @Test
     void withoutAnotherOwnerADamagedRegisterComesBackFromTheLog() throws Exception {
-        try (DiskCluster alone =
-                new DiskCluster(directories(1), RetentionTimes.of(Duration.ofHours(1), Duration.ofHours(1)))) {
+        try (DiskCluster alone = new DiskCluster(directories(1), SLOW_SCRUB)) {
             alone.bucket(0).put("note", new byte[] {7});
             try (Connection database = database(root.resolve("a"));
                     Statement sql = database.createStatement()) {
@@ -347,7 +338,7 @@ class ScrubIT {
 
     @Test
     void aChunkThatIsDamagedOnAllNodesStaysInQuarantine() throws Exception {
-        try (DiskCluster cluster = new DiskCluster(directories(3), AGES)) {
+        try (DiskCluster cluster = new DiskCluster(directories(3), FAST_SCRUB)) {
             cluster.bucket(0).put("file", content(1, 2));
             await().atMost(DiskCluster.PATIENCE).untilAsserted(() -> {
                 for (int node = 0; node < 3; node++) {
