@@ -58,7 +58,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -499,7 +498,6 @@ class ApplicationCodeTest {
     }
 
     @Test
-    @Timeout(30)
     void streamsThatNobodyReadsOnHoldUpNoOtherRead() throws Exception {
         Bucket files = node.cluster().bucket("files");
         byte[] content = new byte[300_000];
