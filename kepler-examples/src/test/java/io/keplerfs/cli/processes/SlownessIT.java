@@ -21,12 +21,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs three processes, with clients that do not read or send, and a disk that hangs. Mounting and freezing that disk needs root. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
 class SlownessIT {
     /** A request that waits for slow clients takes 20 seconds and more. */
     private static final Duration NOT_HELD_UP = Duration.ofSeconds(18);

@@ -20,11 +20,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sets the wall clocks of real processes wrong while they run and while they restart. */
+@Tag("long")
 class WrongClocksIT {
     private static final String BUCKET = "files";
     /** How long a clock that was wrong may delay a write. */
