@@ -39,6 +39,14 @@
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
     <axe.version>4.11.0</axe.version>
+    <!-- The oldest versions that the optional parts work with. -->
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring.version>6.2.19</spring.version>
+    <micrometer.version>1.15.12</micrometer.version>
+    <!-- Boot 4 has its health checks in a module of their own. -->
+    <spring-boot-health.version>4.0.10</spring-boot-health.version>
+    <jimfs.version>1.3.2</jimfs.version>
+    <h2.version>2.5.252</h2.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <junit.version>5.14.1</junit.version>
@@ -63,39 +71,21 @@
     <seeds.times>1</seeds.times>
   </properties>
 
+  <!-- Applications import this pom as a BOM. So it manages the artifacts of KeplerFS, and no other. -->
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version></dependency>
-      <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>mockwebserver3</artifactId><version>${okhttp.version}</version></dependency>
-      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
-      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
-      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.annotations.version}</version></dependency>
-      <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>${sqlite.version}</version></dependency>
-      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
-      <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
-      <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
-      <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
-      <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
-      <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version></dependency>
-      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
-      <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>${mockito.version}</version></dependency>
-      <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
-      <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
-      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
-    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>provided</scope></dependency>
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>${junit.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>${mockito.version}</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -221,7 +211,10 @@
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <dependencyConvergence/>
+                <requireUpperBoundDeps>
+                  <!-- Nothing reads these at run time. -->
+                  <excludes><exclude>com.google.errorprone:error_prone_annotations</exclude></excludes>
+                </requireUpperBoundDeps>
                 <banDuplicatePomDependencyVersions/>
               </rules>
             </configuration>

@@ -11,6 +11,11 @@
   <name>KeplerFS API</name>
   <description>What a host application sees: nodes, clusters, buckets, errors, and the SPIs Transport, Store and Membership</description>
 
+  <dependencies>
+    <!-- For io.keplerfs.junit. -->
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><version>${junit.version}</version><optional>true</optional></dependency>
+  </dependencies>
+
   <build>
     <plugins>
       <plugin>

@@ -14,14 +14,14 @@
   <dependencies>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
-    <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId></dependency>
-    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
-    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
+    <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- kepler-impl contains files of these two, so the list of libraries must name them. -->
-    <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version><scope>runtime</scope></dependency>
+    <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version><scope>runtime</scope></dependency>
     <dependency>
       <!-- Browser tests need only its axe.min.js. -->
       <groupId>com.deque.html.axe-core</groupId><artifactId>selenium</artifactId><version>${axe.version}</version><scope>test</scope>
