@@ -14,6 +14,9 @@
   <dependencies>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><scope>runtime</scope></dependency>
+    <!-- Optional in kepler-impl: the HTTP gateway and the remote client. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version><scope>runtime</scope></dependency>
+    <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version><scope>runtime</scope></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
     <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>

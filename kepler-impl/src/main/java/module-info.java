@@ -5,17 +5,17 @@ module io.keplerfs.impl {
     requires static org.jspecify;
     requires com.google.common;
     requires com.google.gson;
-    requires io.netty.buffer;
-    requires io.netty.codec;
-    requires io.netty.codec.http;
-    requires io.netty.common;
-    requires io.netty.handler;
-    requires io.netty.transport;
+    requires static io.netty.buffer;
+    requires static io.netty.codec;
+    requires static io.netty.codec.http;
+    requires static io.netty.common;
+    requires static io.netty.handler;
+    requires static io.netty.transport;
     requires java.sql;
     requires jdk.management;
     requires jdk.unsupported;
-    requires okhttp3;
-    requires okio;
+    requires static okhttp3;
+    requires static okio;
     requires org.slf4j;
     requires org.xerial.sqlitejdbc;
 

@@ -25,6 +25,7 @@ public interface KeplerCluster extends AutoCloseable {
      * {@link UnavailableException}. Callbacks run on threads of their own, so they may block.
      *
      * @param urls base addresses of one or more gateways, separated by commas, such as {@code http://127.0.0.1:3000}
+     * @throws IllegalStateException if the application lacks the dependency {@code com.squareup.okhttp3:okhttp-jvm}
      */
     static KeplerCluster connect(String urls, Credentials credentials) {
         List<URI> gateways = Arrays.stream(urls.split(",", -1))

@@ -430,7 +430,8 @@ public final class KeplerOptions {
 
         /**
          * Sets the port of the HTTP gateway. Default 3000. 0 takes any free port, and {@link #NO_HTTP} turns the
-         * gateway off.
+         * gateway off. The gateway needs the dependency {@code io.netty:netty-codec-http}. Without it, the node logs a
+         * warning and starts without a gateway.
          */
         public Builder httpPort(int value) {
             httpPort = requireRange("httpPort", value, NO_HTTP, 65535);

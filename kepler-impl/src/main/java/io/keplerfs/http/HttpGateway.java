@@ -9,10 +9,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -69,8 +68,7 @@ public final class HttpGateway implements AutoCloseable {
             ClusterMonitor monitor,
             Supplier<List<Measure>> measures)
             throws IOException {
-        EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
-                options.limits().ioThreads(), options.threads(), NioIoHandler.newFactory());
+        EventLoopGroup loops = newLoops(options);
         HttpGateway gateway = null;
         try {
             GatewayContext context = new GatewayContext(
@@ -89,6 +87,12 @@ public final class HttpGateway implements AutoCloseable {
                 stop(loops);
             }
         }
+    }
+
+    /** The application chooses the version of Netty. 4.2 deprecates this class, but 4.1 lacks its successor. */
+    @SuppressWarnings("deprecation")
+    private static EventLoopGroup newLoops(GatewayOptions options) {
+        return new NioEventLoopGroup(options.limits().ioThreads(), options.threads());
     }
 
     private static Channel listen(GatewayContext context, EventLoopGroup loops, ChannelGroup connections)

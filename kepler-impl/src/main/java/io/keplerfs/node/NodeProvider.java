@@ -24,6 +24,10 @@ public final class NodeProvider implements KeplerProvider {
 
     @Override
     public KeplerCluster connect(List<URI> gateways, Credentials credentials) {
+        if (!OptionalLibrary.OKHTTP.isUsable()) {
+            throw new IllegalStateException("the remote client cannot start, because OkHttp is missing or too old. "
+                    + OptionalLibrary.OKHTTP.advice());
+        }
         NodeThreads threads = new NodeThreads("client");
         return RemoteCluster.connect(
                 gateways,

@@ -314,6 +314,14 @@ final class NodeStartup {
         if (options.httpPort() == KeplerOptions.NO_HTTP) {
             return 0;
         }
+        if (!OptionalLibrary.NETTY.isUsable()) {
+            log.warn(
+                    "node {} starts without the HTTP gateway, because Netty is missing or too old. {}."
+                            + " If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
+                    options.label(),
+                    OptionalLibrary.NETTY.advice());
+            return 0;
+        }
         GatewayOptions gateway = new GatewayOptions(
                 options.bindHost(),
                 options.httpPort(),
