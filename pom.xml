@@ -42,6 +42,8 @@
     <!-- The oldest versions that the optional parts work with. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring.version>6.2.19</spring.version>
+    <servlet.version>6.0.0</servlet.version>
+    <jackson.annotations.version>2.21</jackson.annotations.version>
     <micrometer.version>1.15.12</micrometer.version>
     <!-- Boot 4 has its health checks in a module of their own. -->
     <spring-boot-health.version>4.0.10</spring-boot-health.version>

@@ -1,4 +1,4 @@
-/** The implementation: exports nothing, found through {@link java.util.ServiceLoader}. */
+/** The implementation: found through {@link java.util.ServiceLoader}. It exports only its integrations with other libraries. */
 module io.keplerfs.impl {
     requires io.keplerfs;
     requires static com.google.errorprone.annotations;
@@ -18,6 +18,20 @@ module io.keplerfs.impl {
     requires static okio;
     requires org.slf4j;
     requires org.xerial.sqlitejdbc;
+    requires static com.fasterxml.jackson.annotation;
+    requires static jakarta.servlet;
+    requires static spring.beans;
+    requires static spring.boot;
+    requires static spring.boot.actuator;
+    requires static spring.boot.autoconfigure;
+    requires static spring.boot.health;
+    requires static spring.context;
+    requires static spring.core;
+    requires static spring.web;
+
+    exports io.keplerfs.spring;
+
+    opens io.keplerfs.spring;
 
     provides io.keplerfs.KeplerProvider with
             io.keplerfs.node.NodeProvider;

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
  * A library that an application adds only if it wants the part that uses it. The application also chooses the version. So each
  * library is recognised by the newest method or field that KeplerFS needs of it.
  */
-enum OptionalLibrary {
+public enum OptionalLibrary {
     /** For the HTTP gateway. Older versions cannot refuse every request whose end is ambiguous. */
     NETTY(
             "io.netty:netty-codec-http (4.1.133 or a later 4.1, or 4.2.13 or later)",
@@ -30,7 +30,7 @@ enum OptionalLibrary {
     }
 
     /** Whether the application has this library in a version that is new enough. */
-    boolean isUsable() {
+    public boolean isUsable() {
         try {
             Class<?> found = Class.forName(type, false, OptionalLibrary.class.getClassLoader());
             // Build tools put a jar that no module requires on the class path, which a module does not read by itself.
@@ -43,7 +43,7 @@ enum OptionalLibrary {
     }
 
     /** Tells the developer how to make this library usable. */
-    String advice() {
+    public String advice() {
         String advice = "Add the dependency " + dependency;
         return OptionalLibrary.class.getModule().isNamed()
                 ? advice + " and start Java with --add-modules " + module

@@ -42,7 +42,7 @@ class LayersTest {
     private static final Map<String, List<String>> API_LAYERS = Map.of(
             "values", List.of(), "spi", List.of("values"), "admin", List.of("values"), "lock", List.of("values"));
 
-    private static final List<String> ENTRY_POINTS = List.of("http", "client");
+    private static final List<String> ENTRY_POINTS = List.of("http", "client", "spring");
 
     private static Map<String, List<String>> layers() {
         Map<String, List<String>> layers = new LinkedHashMap<>();
@@ -72,6 +72,7 @@ class LayersTest {
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
         layers.put("http", List.of("access", "wire", "monitor"));
         layers.put("client", List.of("access", "wire", "listen", "tls"));
+        layers.put("spring", List.of("node", "micrometer"));
         return layers;
     }
 
@@ -171,6 +172,8 @@ class LayersTest {
 
     private static final DescribedPredicate<JavaClass> BELOW_NODE = resideInAPackage("io.keplerfs..")
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.node..")))
+            // Stands above the node, as an application does.
+            .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.spring..")))
             // Supplies time and randomness to leases, the only part of kepler-api that acts by itself.
             .and(DescribedPredicate.describe(
                     "not LeaseEnvironment", type -> !type.getName().startsWith("io.keplerfs.lock.LeaseEnvironment")))

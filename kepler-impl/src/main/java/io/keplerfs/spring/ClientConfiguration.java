@@ -1,0 +1,55 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.node.OptionalLibrary;
+import java.nio.file.Path;
+import java.util.List;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+
+/** Connects to the gateways of a cluster that runs elsewhere. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnProperty(name = "kepler.mode", havingValue = "client")
+final class ClientConfiguration {
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    KeplerCluster keplerCluster(KeplerProperties properties) {
+        if (!OptionalLibrary.OKHTTP.isUsable()) {
+            throw new SetupException(
+                    "kepler.mode is client, but the remote client needs OkHttp, which is missing or too old",
+                    OptionalLibrary.OKHTTP.advice());
+        }
+        List<String> urls = properties.list("urls");
+        if (urls.isEmpty()) {
+            throw new SetupException(
+                    "kepler.mode is client, but kepler.urls is empty",
+                    "Set kepler.urls to the addresses of one or more gateways, such as http://127.0.0.1:3000");
+        }
+        try {
+            return KeplerCluster.connect(String.join(",", urls), credentials(properties));
+        } catch (IllegalArgumentException refused) {
+            throw new SetupException(
+                    "The KeplerFS client cannot start: " + PropertyNames.translate(refused),
+                    "Check kepler.urls, kepler.key and kepler.ca-file",
+                    refused);
+        }
+    }
+
+    private static Credentials credentials(KeplerProperties properties) {
+        Credentials key = properties
+                .get("key", String.class)
+                .map(Credentials::new)
+                .or(() -> properties.clusterSecrets().stream().findFirst().map(Credentials::root))
+                .orElseGet(() -> Credentials.from(System.getenv()));
+        return properties
+                .get("ca-file", String.class)
+                .map(Path::of)
+                .map(key::trusting)
+                .orElse(key);
+    }
+}

@@ -1,0 +1,75 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.KeplerException;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.admin.ClusterAdmin;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+
+/**
+ * Hands the data of a node over before it is closed. If that fails, the node is only stopped, and the others evict it later.
+ *
+ * <p>While too few nodes would remain, it waits for another one. Kubernetes starts the replacement of a deleted pod at once.
+ */
+final class DrainAtShutdown implements DisposableBean {
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Logger log = LoggerFactory.getLogger(DrainAtShutdown.class);
+
+    private final KeplerNode node;
+    private final Duration timeout;
+    private volatile String obstacle = "the other nodes have not agreed to it";
+
+    DrainAtShutdown(KeplerNode node, Duration timeout) {
+        this.node = node;
+        this.timeout = timeout;
+    }
+
+    @Override
+    public void destroy() throws InterruptedException, ExecutionException {
+        FutureTask<Boolean> drain = new FutureTask<>(this::drain);
+        Thread thread = new Thread(drain, "kepler-" + node.label() + "-drain");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            if (drain.get(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                log.info("node {} is drained", node.label());
+            }
+        } catch (TimeoutException late) {
+            log.warn(
+                    "node {} stops without a complete drain after {} ms (kepler.drain-timeout): {}. Keep its disk if you can",
+                    node.label(),
+                    timeout.toMillis(),
+                    obstacle);
+        } finally {
+            drain.cancel(true);
+        }
+    }
+
+    /** Returns false if the node is no member, and so has nothing to hand over. */
+    private boolean drain() throws KeplerException, InterruptedException {
+        if (ClusterAdmin.of(node.cluster()).views().status().members().stream()
+                .noneMatch(member -> member.id().equals(node.id()))) {
+            return false;
+        }
+        log.info("node {} hands its data over before it stops", node.label());
+        while (true) {
+            try {
+                node.drain(left -> obstacle = left + " chunks and manifests are still to be handed over");
+                return true;
+            } catch (KeplerException refused) {
+                String why = PropertyNames.translate(refused);
+                if (!why.equals(obstacle)) {
+                    log.info("the drain waits: {}", why);
+                }
+                obstacle = why;
+                TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+            }
+        }
+    }
+}

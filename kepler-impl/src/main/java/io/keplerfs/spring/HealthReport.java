@@ -1,0 +1,87 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.ClusterStatus;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.Member;
+import io.keplerfs.NodeHealth;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The answer of a health indicator. Spring Boot 3.5 and 4.x have different classes for that.
+ *
+ * @param status {@link #UP}, {@link #OUT_OF_SERVICE} or {@link #DOWN}
+ */
+record HealthReport(String status, Map<String, Object> details) {
+    static final String UP = "UP";
+    static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
+    static final String DOWN = "DOWN";
+
+    /** A probe of Kubernetes waits one second, and the status takes as long while a member is silent. */
+    private static final Duration DETAILS_TIMEOUT = Duration.ofMillis(700);
+
+    /** Lets a client try a second gateway. */
+    private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Says if the application can store files through its node. */
+    static HealthReport readiness(KeplerNode node, BucketCreation buckets) {
+        CompletableFuture<Map<String, Object>> cluster = node.cluster()
+                .statusAsync()
+                .thenApply(HealthReport::describe)
+                .orTimeout(DETAILS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(unknown -> Map.of());
+        NodeHealth health = node.health();
+        Map<String, Object> details = new TreeMap<>(cluster.join());
+        details.put("redundant", health.redundant());
+        details.put("writableShare", health.writableShare());
+        return health.ready()
+                ? serving(buckets, health.reason(), details)
+                : of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
+    }
+
+    /** Says if a restart of the application is needed. No restart helps against silent members. */
+    static HealthReport liveness(KeplerNode node) {
+        NodeHealth health = node.health();
+        return health.live() ? new HealthReport(UP, Map.of()) : of(DOWN, health.reason(), Map.of());
+    }
+
+    /** Says if a gateway answers and takes the key. It lists the buckets, because every key may do that. */
+    static HealthReport remote(KeplerCluster cluster, BucketCreation buckets) {
+        return cluster.bucketsAsync()
+                .thenApply(answer -> serving(buckets, "a gateway answers", Map.of()))
+                .completeOnTimeout(
+                        of(DOWN, "no gateway answers", Map.of()), CLIENT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> of(
+                        DOWN,
+                        String.valueOf(Objects.requireNonNullElse(failure.getCause(), failure)
+                                .getMessage()),
+                        Map.of()))
+                .join();
+    }
+
+    private static HealthReport serving(BucketCreation buckets, String reason, Map<String, Object> details) {
+        List<String> missing = buckets.missing();
+        return missing.isEmpty()
+                ? of(UP, reason, details)
+                : of(OUT_OF_SERVICE, "waiting until the buckets " + missing + " are created", details);
+    }
+
+    private static HealthReport of(String status, String reason, Map<String, Object> more) {
+        Map<String, Object> details = new TreeMap<>(more);
+        details.put("reason", reason);
+        return new HealthReport(status, details);
+    }
+
+    private static Map<String, Object> describe(ClusterStatus status) {
+        long owners = status.members().stream().filter(Member::owner).count();
+        return status.clusterId()
+                .map(id -> Map.<String, Object>of("clusterId", id.toString(), "owners", owners))
+                .orElse(Map.of());
+    }
+}

@@ -1,0 +1,95 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import java.util.regex.Pattern;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/**
+ * Starts a node or connects a client as the properties below {@code kepler} say. Each of the beans {@link KeplerOptions}, {@link
+ * KeplerNode}, {@link KeplerCluster} and {@link KeplerTemplate} gives way to one of the application.
+ */
+@AutoConfiguration
+@Conditional(KeplerAutoConfiguration.Enabled.class)
+@Import({
+    NodeConfiguration.class,
+    ClientConfiguration.class,
+    WebConfiguration.class,
+    HealthConfiguration.class,
+    SecretMasking.class
+})
+public final class KeplerAutoConfiguration {
+    /** The rule of {@link KeplerCluster#createBucket}, which is asked too late to stop the start. */
+    private static final Pattern BUCKET = Pattern.compile("(?!.*\\.\\.)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+
+    KeplerAutoConfiguration() {}
+
+    @Bean
+    @Lazy(false)
+    KeplerProperties keplerProperties(Environment environment) {
+        PropertyNames.check(environment);
+        KeplerProperties properties = new KeplerProperties(environment);
+        if (properties.get("mode", KeplerProperties.Mode.class).isEmpty()
+                && !properties.list("urls").isEmpty()) {
+            throw new SetupException(
+                    "kepler.urls is set, but the application would start a node of its own and store its files there",
+                    "Set kepler.mode to client, or remove kepler.urls");
+        }
+        for (String name : properties.list("buckets")) {
+            if (!BUCKET.matcher(name).matches()) {
+                throw properties.invalid(
+                        "buckets",
+                        "'" + name + "' is not 3 to 63 of a-z 0-9 . - with a letter or digit at both ends and no '..'");
+            }
+        }
+        return properties;
+    }
+
+    /** A node without seeds needs no other to begin. So the first start of a new application has its buckets at once. */
+    @Bean
+    @Lazy(false)
+    BucketCreation keplerBuckets(
+            KeplerProperties properties,
+            ObjectProvider<KeplerOptions> options,
+            ObjectProvider<KeplerNode> nodes,
+            ObjectProvider<KeplerCluster> clusters)
+            throws InterruptedException {
+        KeplerNode node = nodes.getIfUnique();
+        BucketCreation creation =
+                BucketCreation.start(node == null ? clusters.getObject() : node.cluster(), properties.list("buckets"));
+        if (options.stream().anyMatch(given -> given.seeds().isEmpty())) {
+            creation.awaitBriefly();
+        }
+        return creation;
+    }
+
+    /** Spring makes this kind of bean first, so every {@code @Value} can name a file. */
+    @Bean
+    static BeanFactoryPostProcessor keplerProtocolResolver(ConfigurableApplicationContext context) {
+        return beans -> context.addProtocolResolver((location, loader) -> location.startsWith(KeplerResource.PROTOCOL)
+                ? KeplerResource.at(location, beans.getBean(KeplerCluster.class))
+                : null);
+    }
+
+    /** Unlike {@code @ConditionalOnProperty}, it refuses a value that is neither true nor false. */
+    static final class Enabled implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return new KeplerProperties(context.getEnvironment())
+                    .get("enabled", Boolean.class)
+                    .orElse(true);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.FileNotFoundException;
+import java.io.UncheckedIOException;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ControllerAdvice;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+
+/**
+ * Answers a {@link KeplerException} that no handler of the application takes with problem details (RFC 9457). The message of the
+ * exception names nodes, buckets and paths, so only the log gets it.
+ */
+final class KeplerExceptionHandler {
+    /** These only carry a cause. With any other exception around it, the application has given the failure a meaning of its own. */
+    private static final Set<Class<?>> CARRIERS = Set.of(
+            UncheckedIOException.class,
+            CompletionException.class,
+            ExecutionException.class,
+            FileNotFoundException.class);
+
+    private static final Logger log = LoggerFactory.getLogger(KeplerExceptionHandler.class);
+
+    private KeplerExceptionHandler() {}
+
+    /** For Spring MVC. An advice of the application without an order comes first too, because it is declared earlier. */
+    @ControllerAdvice
+    @Order(Ordered.LOWEST_PRECEDENCE)
+    static final class ForServlets {
+        @ExceptionHandler(KeplerException.class)
+        ResponseEntity<ProblemDetail> handle(Exception thrown, HttpServletResponse response) throws Exception {
+            if (response.isCommitted()) {
+                throw thrown; // The server breaks the connection. A problem would become part of the file.
+            }
+            ResponseEntity<ProblemDetail> problem = answer(thrown);
+            if (response.containsHeader(HttpHeaders.CONTENT_LENGTH) || response.containsHeader(HttpHeaders.ETAG)) {
+                response.reset(); // These describe a file whose first read has failed.
+            }
+            return problem;
+        }
+    }
+
+    /** For WebFlux. */
+    @ControllerAdvice
+    @Order(Ordered.LOWEST_PRECEDENCE)
+    static final class ForWebFlux {
+        @ExceptionHandler(KeplerException.class)
+        ResponseEntity<ProblemDetail> handle(Exception thrown) throws Exception {
+            return answer(thrown);
+        }
+    }
+
+    /** @throws Exception the given one, if it is not ours to answer. Spring then goes on as if there were no handler */
+    private static ResponseEntity<ProblemDetail> answer(Exception thrown) throws Exception {
+        Throwable cause = thrown;
+        while (cause != null && CARRIERS.contains(cause.getClass())) {
+            cause = cause.getCause();
+        }
+        if (!(cause instanceof KeplerException failure)) {
+            throw thrown;
+        }
+        ProblemDetail problem = describe(failure);
+        if (problem.getStatus() >= HttpStatus.INTERNAL_SERVER_ERROR.value()) {
+            log.warn("a request ends with status {}: {}", problem.getStatus(), failure.toString());
+        } else {
+            log.debug("a request ends with status {}: {}", problem.getStatus(), failure.toString());
+        }
+        ResponseEntity.BodyBuilder response =
+                ResponseEntity.status(problem.getStatus()).contentType(MediaType.APPLICATION_PROBLEM_JSON);
+        if (failure instanceof UnavailableException unavailable) {
+            response.header(
+                    HttpHeaders.RETRY_AFTER,
+                    Long.toString(unavailable.retryAfter().plusMillis(999).toSeconds()));
+        }
+        return response.body(problem);
+    }
+
+    private static ProblemDetail describe(KeplerException failure) {
+        if (failure instanceof NotFoundException) {
+            return problem(HttpStatus.NOT_FOUND, "The file does not exist.");
+        } else if (failure instanceof PreconditionFailedException) {
+            return problem(
+                    HttpStatus.PRECONDITION_FAILED, "The file is not in the expected state. Nothing was changed.");
+        } else if (failure instanceof InvalidRequestException) {
+            return problem(HttpStatus.BAD_REQUEST, "The name of the file or another value is not allowed.");
+        } else if (failure instanceof IndeterminateException) {
+            return problem(HttpStatus.GATEWAY_TIMEOUT, "The change was not confirmed in time. It may still appear.");
+        } else if (failure instanceof UnavailableException unavailable) {
+            return unavailable.isNoSpace()
+                    ? problem(HttpStatus.INSUFFICIENT_STORAGE, "There is no room for the file.")
+                    : problem(HttpStatus.SERVICE_UNAVAILABLE, "Files are not available now. Try again later.");
+        }
+        // A damaged file, or the key of the application lacks a right. Neither is the fault of the caller.
+        return problem(HttpStatus.INTERNAL_SERVER_ERROR, "The file cannot be read or written.");
+    }
+
+    private static ProblemDetail problem(HttpStatus status, String detail) {
+        return ProblemDetail.forStatusAndDetail(status, detail);
+    }
+}

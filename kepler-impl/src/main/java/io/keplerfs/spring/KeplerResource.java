@@ -1,0 +1,120 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URLConnection;
+import java.util.Objects;
+import org.springframework.core.io.AbstractResource;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.core.io.WritableResource;
+import org.springframework.util.StringUtils;
+
+/**
+ * A file as a resource of Spring. {@code @Value} and {@link ResourceLoader} make one of {@code kepler:<bucket>/<key>}. Thread-safe.
+ *
+ * <p>It keeps nothing: each call asks for the current version. So a length and a stream can be of different versions. To serve a
+ * file that may change, use {@link KeplerTemplate#respond}.
+ */
+public final class KeplerResource extends AbstractResource implements WritableResource {
+    static final String PROTOCOL = "kepler:";
+
+    private final Bucket bucket;
+    private final String key;
+
+    /** Does no I/O. */
+    public KeplerResource(Bucket bucket, String key) {
+        this.bucket = Objects.requireNonNull(bucket, "bucket");
+        this.key = Objects.requireNonNull(key, "key");
+    }
+
+    static KeplerResource at(String location, KeplerCluster cluster) {
+        int slash = location.indexOf('/');
+        if (slash <= PROTOCOL.length()) {
+            throw new IllegalArgumentException(
+                    "'" + location + "' is not kepler:<bucket>/<key>, such as kepler:files/logo.png");
+        }
+        return new KeplerResource(
+                cluster.bucket(location.substring(PROTOCOL.length(), slash)), location.substring(slash + 1));
+    }
+
+    /** @throws UncheckedIOException if the cluster cannot tell, because false might make the caller replace the file */
+    @Override
+    public boolean exists() {
+        try {
+            return bucket.find(key).isPresent();
+        } catch (InvalidRequestException impossibleName) {
+            return false;
+        } catch (KeplerException unknown) {
+            throw new UncheckedIOException(unknown);
+        }
+    }
+
+    @Override
+    public long contentLength() throws IOException {
+        return snapshot().info().sizeBytes();
+    }
+
+    @Override
+    public long lastModified() throws IOException {
+        return snapshot().info().modifiedAt().toEpochMilli();
+    }
+
+    /** Opens one version of the file. The stream skips without reading. */
+    @Override
+    public InputStream getInputStream() throws IOException {
+        return snapshot().stream();
+    }
+
+    private FileSnapshot snapshot() throws IOException {
+        try {
+            return bucket.snapshot(key, GetOptions.defaults());
+        } catch (NotFoundException missing) {
+            FileNotFoundException expected = new FileNotFoundException(getDescription() + " does not exist");
+            expected.initCause(missing);
+            throw expected;
+        }
+    }
+
+    /**
+     * Opens a stream whose {@code close()} replaces the file in one step, and throws what {@link Bucket#put} throws. The content type
+     * follows from the ending of the key. More than a mebibyte waits in a temporary file.
+     *
+     * <p>The stream cannot know that its writer has failed, and stores what it has got. To copy from a source that may fail, pass
+     * that to {@link Bucket#put(String, InputStream)}.
+     */
+    @Override
+    public OutputStream getOutputStream() {
+        String type = URLConnection.getFileNameMap().getContentTypeFor(key);
+        return new PutAtClose(
+                bucket,
+                key,
+                type == null ? PutOptions.defaults() : PutOptions.defaults().withContentType(type));
+    }
+
+    /** Replaces the end of the key, after its last slash. Dots have no special meaning in a key. */
+    @Override
+    public KeplerResource createRelative(String relativePath) {
+        return new KeplerResource(bucket, StringUtils.applyRelativePath(key, relativePath));
+    }
+
+    @Override
+    public String getFilename() {
+        return key.substring(key.lastIndexOf('/') + 1);
+    }
+
+    @Override
+    public String getDescription() {
+        return PROTOCOL + bucket.name() + "/" + key;
+    }
+}

@@ -1,0 +1,100 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.node.OptionalLibrary;
+import java.io.IOException;
+import java.time.Duration;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/**
+ * Makes the beans of an embedded node. They are never lazy, because other nodes need this one even if the application does not.
+ *
+ * <p>Spring destroys beans after the web server has stopped, and each before those that it was made from. So the order at the end
+ * is: web server, beans of the application, drain, node.
+ */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnProperty(name = "kepler.mode", havingValue = "embedded", matchIfMissing = true)
+final class NodeConfiguration {
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
+
+    @Bean
+    @ConditionalOnMissingBean({KeplerOptions.class, KeplerNode.class, KeplerCluster.class})
+    KeplerOptions keplerOptions(
+            KeplerProperties properties, Environment environment, ObjectProvider<KeplerOptionsCustomizer> customizers) {
+        KeplerOptions.Builder builder = NodeProperties.builder(properties, environment);
+        customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+        try {
+            return builder.build();
+        } catch (IllegalArgumentException contradiction) {
+            throw new SetupException(PropertyNames.translate(contradiction), "Correct these properties", contradiction);
+        }
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean({KeplerNode.class, KeplerCluster.class})
+    KeplerNode keplerNode(KeplerOptions options) {
+        if (options.httpPort() != KeplerOptions.NO_HTTP && !OptionalLibrary.NETTY.isUsable()) {
+            throw new SetupException(
+                    "kepler.http-port is " + options.httpPort()
+                            + ", but the HTTP gateway needs Netty, which is missing or too old",
+                    OptionalLibrary.NETTY.advice() + ", or remove kepler.http-port");
+        }
+        try {
+            return KeplerNode.start(options);
+        } catch (IOException | IllegalArgumentException refused) {
+            throw explain(refused, options);
+        }
+    }
+
+    /** Messages about ports and certificates name their settings. Those about the secret and the directory do not. */
+    private static SetupException explain(Exception refused, KeplerOptions options) {
+        String problem = PropertyNames.translate(refused);
+        String action;
+        if (PropertyNames.ALL.stream().anyMatch(problem::contains)) {
+            action = "Correct the properties that are named above";
+        } else if (refused instanceof IllegalArgumentException && problem.contains("secret")) {
+            action = "Correct kepler.cluster-secret";
+        } else {
+            action = "Check kepler.data-directory (" + options.dataDirectory().toAbsolutePath() + ") and kepler.label ("
+                    + options.label()
+                    + "). Each node needs a directory of its own that it can write, and keeps the label of its first start";
+        }
+        return new SetupException("The KeplerFS node cannot start: " + problem, action, refused);
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnBean(KeplerNode.class)
+    DisposableBean keplerShutdown(KeplerProperties properties, KeplerNode node) {
+        Duration timeout = properties.get("drain-timeout", Duration.class).orElse(DRAIN_TIMEOUT);
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw properties.invalid("drain-timeout", "it must be positive");
+        }
+        return switch (properties
+                .get("on-shutdown", KeplerProperties.OnShutdown.class)
+                .orElse(KeplerProperties.OnShutdown.LEAVE)) {
+            case LEAVE -> () -> {};
+            case DRAIN -> new DrainAtShutdown(node, timeout);
+        };
+    }
+
+    @Bean
+    @DependsOn({"keplerBuckets", "keplerShutdown"})
+    @ConditionalOnBean(KeplerNode.class)
+    @ConditionalOnMissingBean
+    KeplerCluster keplerCluster(KeplerNode node) {
+        return node.cluster();
+    }
+}

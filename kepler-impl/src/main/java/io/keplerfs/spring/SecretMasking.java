@@ -1,0 +1,25 @@
+package io.keplerfs.spring;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Keeps the secrets out of {@code /actuator/env}, also if that shows values. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.SanitizingFunction")
+final class SecretMasking {
+    /** It compares values, because a secret also appears under the name of the variable that a placeholder reads. */
+    @Bean
+    SanitizingFunction keplerSanitizingFunction(KeplerProperties properties) {
+        List<String> secrets = Stream.concat(
+                        properties.clusterSecrets().stream(), properties.get("key", String.class).stream())
+                .toList();
+        return data -> PropertyNames.isSecret(data.getKey())
+                        || secrets.stream().anyMatch(String.valueOf(data.getValue())::contains)
+                ? data.withSanitizedValue()
+                : data;
+    }
+}
