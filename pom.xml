@@ -52,6 +52,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <junit.version>5.14.1</junit.version>
+    <junit.platform.version>1.14.1</junit.platform.version>
     <mockito.version>5.24.0</mockito.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>

@@ -1,12 +1,17 @@
 /** The API of KeplerFS for applications, and three SPIs whose implementations an application can replace. */
 module io.keplerfs {
     requires static org.jspecify;
+    requires static org.junit.jupiter.api;
 
     exports io.keplerfs;
     exports io.keplerfs.admin;
+    exports io.keplerfs.junit;
     exports io.keplerfs.lock;
     exports io.keplerfs.spi;
     exports io.keplerfs.values;
+
+    opens io.keplerfs.junit to
+            org.junit.platform.commons;
 
     uses io.keplerfs.KeplerProvider;
     uses io.keplerfs.admin.SalvageProvider;

@@ -5,10 +5,11 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Connects nodes in memory, for tests of applications. Nodes of one network form a cluster without sockets and files.
- * The test can cut nodes off and split the network.
+ * The test can cut nodes off and split the network. The package {@code io.keplerfs.junit} has a ready-made cluster.
  *
  * <pre>{@code
  * KeplerOptions options =
@@ -34,6 +35,12 @@ public interface InMemoryNetwork {
 
     /** Makes an empty store for one node. */
     Store newStore();
+
+    /**
+     * Makes an empty disk for {@link KeplerOptions.Builder#store}. A node that is closed and started again on it has its id and its
+     * data back. One node at a time may use it.
+     */
+    Supplier<Store> newDisk();
 
     /** Cuts a node off until {@link #heal}. No message reaches or leaves it, and other nodes see it as dead. */
     void isolate(NodeId node);

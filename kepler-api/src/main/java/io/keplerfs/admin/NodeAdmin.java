@@ -3,7 +3,7 @@ package io.keplerfs.admin;
 import io.keplerfs.KeplerNode;
 
 /**
- * Administers the node in this process: its cluster secrets, backups of its metadata, and its last seconds. Thread-safe.
+ * Administers the node in this process: its cluster secrets, backups of its metadata, new members, and its last seconds. Thread-safe.
  *
  * <pre>{@code
  * MetadataBackup backup = NodeAdmin.of(node).backup(directory.resolve("node-a.db"));
@@ -31,4 +31,10 @@ public interface NodeAdmin extends NodeMaintenance {
      * before this one refuses them. Only a restart takes it back.
      */
     void announceStop();
+
+    /**
+     * Has this member propose the next view now, with the new nodes that it sees. By itself it waits a second or more, so that
+     * nodes that start together share one view. Returns at once. Nothing happens while ownership moves, or if no node waits.
+     */
+    void admitNewNodes();
 }

@@ -89,6 +89,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
+    public void admitNewNodes() {
+        throw new UnsupportedOperationException("a fake node has no view");
+    }
+
+    @Override
     public void announceStop() {
         throw new UnsupportedOperationException("a fake node has no health to change");
     }

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,14 @@ public final class MemoryNetwork implements InMemoryNetwork {
             id = new NodeId(new UUID(random.nextLong(), random.nextLong()));
         }
         return stores.apply(id);
+    }
+
+    @Override
+    public Supplier<Store> newDisk() {
+        if (newStore() instanceof MemoryStore disk) {
+            return disk::reopen;
+        }
+        throw new UnsupportedOperationException("only the data of a MemoryStore outlives its node");
     }
 
     @Override

@@ -31,9 +31,8 @@ public final class MemoryStore implements Store {
     private final LongSupplier wallMillis;
 
     // Confined to the sequential executor.
-    private final MemoryTables tables = new MemoryTables();
+    private final MemoryTables tables;
 
-    private volatile Usage usage = new Usage(0, 0, Long.MAX_VALUE);
     private volatile boolean closed;
 
     /**
@@ -49,6 +48,19 @@ public final class MemoryStore implements Store {
         this.nodeId = nodeId;
         this.wallMillis = wallMillis;
         this.sequential = MoreExecutors.newSequentialExecutor(executor);
+        this.tables = new MemoryTables();
+    }
+
+    private MemoryStore(MemoryStore earlier) {
+        this.nodeId = earlier.nodeId;
+        this.wallMillis = earlier.wallMillis;
+        this.sequential = earlier.sequential;
+        this.tables = earlier.tables;
+    }
+
+    /** Returns an open store with the data of this one, for the next start of its node. */
+    MemoryStore reopen() {
+        return new MemoryStore(this);
     }
 
     @Override
@@ -180,12 +192,13 @@ public final class MemoryStore implements Store {
     }
 
     private void count(int chunks, long bytes) {
-        usage = new Usage(usage.chunks() + chunks, usage.chunkBytes() + bytes, Long.MAX_VALUE);
+        Usage usage = tables.usage;
+        tables.usage = new Usage(usage.chunks() + chunks, usage.chunkBytes() + bytes, Long.MAX_VALUE);
     }
 
     @Override
     public Usage usage() {
-        return usage;
+        return tables.usage;
     }
 
     @Override

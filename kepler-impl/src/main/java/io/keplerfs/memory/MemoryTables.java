@@ -7,6 +7,7 @@ import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -29,6 +30,9 @@ final class MemoryTables {
     final NavigableMap<PendingWriteId, PendingWriteRow> pendingWrites = new TreeMap<>();
     final NavigableMap<NodeId, MemberInfo> peers = new TreeMap<>();
     final NavigableMap<String, byte[]> settings = new TreeMap<>();
+
+    /** Any thread may read this one. */
+    volatile Store.Usage usage = new Store.Usage(0, 0, Long.MAX_VALUE);
 
     /**
      * A chunk with its bytes.

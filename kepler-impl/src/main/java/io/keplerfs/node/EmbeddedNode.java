@@ -34,7 +34,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final NodeId id;
     private final KeplerOptions options;
     private final NodeAddress address;
-    private final KeplerCluster cluster;
+    private final NodeParts parts;
     private final ClusterKeys keys;
     private final StatusService status;
     private final Backups backups;
@@ -47,17 +47,16 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             NodeId id,
             KeplerOptions options,
             NodeAddress address,
-            KeplerCluster cluster,
+            NodeParts parts,
             ClusterKeys keys,
-            StatusService status,
             Backups backups,
             CloseStack closeStack) {
         this.id = id;
         this.options = options;
         this.address = address;
-        this.cluster = cluster;
+        this.parts = parts;
         this.keys = keys;
-        this.status = status;
+        this.status = parts.status();
         this.backups = backups;
         this.closeStack = closeStack;
     }
@@ -89,7 +88,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public KeplerCluster cluster() {
-        return cluster;
+        return parts.cluster();
     }
 
     @Override
@@ -100,6 +99,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     @Override
     public MetadataBackup backup(Path to) throws IOException {
         return backups.run(to);
+    }
+
+    @Override
+    public void admitNewNodes() {
+        parts.proposer().proposeNow();
     }
 
     @Override
@@ -142,7 +146,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public void drain(LongConsumer progress) throws KeplerException, InterruptedException {
-        ClusterViews views = ClusterAdmin.of(cluster).views();
+        ClusterViews views = ClusterAdmin.of(cluster()).views();
         views.drain(id);
         for (ViewStatus now = views.status(); !isDrained(now); now = views.status()) {
             now.members().stream()

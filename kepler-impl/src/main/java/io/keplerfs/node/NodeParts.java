@@ -319,6 +319,10 @@ public final class NodeParts {
         return tombstoneSweep;
     }
 
+    ViewProposer proposer() {
+        return proposer;
+    }
+
     StatusService status() {
         return status;
     }

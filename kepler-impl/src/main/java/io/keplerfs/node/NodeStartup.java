@@ -206,8 +206,7 @@ final class NodeStartup {
                 httpPort,
                 gossipPort,
                 transferPort);
-        KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, parts.cluster(), secrets, parts.status(), backups, closeStack);
+        KeplerNode node = new EmbeddedNode(store.nodeId(), options, address, parts, secrets, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
         return node;
     }

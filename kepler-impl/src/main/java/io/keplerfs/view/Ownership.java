@@ -105,10 +105,14 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         if (answering.containsAll(allMembers())) {
             return 1;
         }
-        long writable = partitions()
-                .filter(partition ->
-                        ownerSets(partition).stream().allMatch(owners -> isMajority(owners, answering::contains)))
-                .count();
+        Ring after = next.orElse(current).ring();
+        int writable = 0;
+        for (int first = 0, end; first < current.ring().partitions(); first = end) {
+            end = Math.min(current.ring().rangeEnd(first), after.rangeEnd(first));
+            if (ownerSets(first).stream().allMatch(owners -> isMajority(owners, answering::contains))) {
+                writable += end - first;
+            }
+        }
         return (double) writable / current.ring().partitions();
     }
 

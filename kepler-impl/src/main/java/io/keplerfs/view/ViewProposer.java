@@ -97,7 +97,7 @@ public final class ViewProposer {
     public void start() {
         loop.schedule(TICK, () -> {
             start();
-            tick();
+            tick(true);
         });
     }
 
@@ -112,9 +112,14 @@ public final class ViewProposer {
         CompletableFuture<View> done = new CompletableFuture<>();
         loop.execute(() -> {
             edits.add(new PendingEdit(edit, done, loop.nanoTime() + timeout.toNanos()));
-            tick();
+            tick(true);
         });
         return done;
+    }
+
+    /** Looks at the membership now, and proposes what it finds without waiting for further changes. Thread-safe. */
+    public void proposeNow() {
+        loop.execute(() -> tick(false));
     }
 
     /** What will happen to each dead member of the newest view. */
@@ -124,7 +129,7 @@ public final class ViewProposer {
                 .orElse(Map.of());
     }
 
-    private void tick() {
+    private void tick(boolean batching) {
         Optional<Ownership> known = views.ownership();
         if (known.isEmpty()) {
             return;
@@ -141,7 +146,7 @@ public final class ViewProposer {
         if (edited.isPresent()) {
             propose(current, edited.get());
         } else if (current.has(self)) {
-            proposeWhenDue(current, members);
+            proposeWhenDue(current, members, batching);
         }
     }
 
@@ -173,7 +178,7 @@ public final class ViewProposer {
         return Optional.empty();
     }
 
-    private void proposeWhenDue(View current, Map<NodeId, MemberInfo> members) {
+    private void proposeWhenDue(View current, Map<NodeId, MemberInfo> members, boolean batching) {
         List<ViewMember> next = rules.after(current, members, loop.nanoTime());
         if (!next.equals(nextMembers)) {
             nextMembers = next;
@@ -182,7 +187,7 @@ public final class ViewProposer {
         long lowerAlive = current.ids().stream()
                 .filter(id -> id.compareTo(self) < 0 && isAlive(members.get(id)))
                 .count();
-        long waitNanos = BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos();
+        long waitNanos = batching ? BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos() : 0;
         boolean hasOwner = next.stream().anyMatch(member -> !member.draining());
         if (!next.equals(current.members()) && hasOwner && loop.nanoTime() - nextMembersSinceNanos >= waitNanos) {
             propose(current, current.successor(next));

@@ -50,6 +50,7 @@ class LayersTest {
         layers.put("spi", List.of());
         layers.put("admin", List.of());
         layers.put("lock", List.of());
+        layers.put("junit", List.of());
         layers.put("fatal", List.of());
         layers.put("loop", List.of());
         layers.put("wire", List.of());
@@ -183,6 +184,8 @@ class LayersTest {
             // Pauses between retries on the thread of a blocking caller. No node runs it.
             .and(DescribedPredicate.describe(
                     "not the retries of PartSender", type -> !type.getName().equals("io.keplerfs.PartSender$Retries")))
+            // Starts nodes for the tests of an application, and waits for them.
+            .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.junit..")))
             .as("classes below node");
 
     @TestFactory

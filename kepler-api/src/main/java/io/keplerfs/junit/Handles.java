@@ -1,0 +1,121 @@
+package io.keplerfs.junit;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.NodeAdmin;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the nodes, clusters and buckets that a test holds. Each is a proxy that looks for the real object at every call, so it outlives
+ * a node. The proxies of buckets can also lose an answer. Thread-safe.
+ */
+final class Handles {
+    private final AtomicBoolean losesNextAnswer = new AtomicBoolean();
+
+    private interface Handler {
+        @Nullable
+        Object call(Method method, Object @Nullable [] arguments) throws Throwable;
+    }
+
+    void loseNextAnswer(boolean lose) {
+        losesNextAnswer.set(lose);
+    }
+
+    KeplerNode node(TestNode node) {
+        KeplerCluster cluster = cluster(() -> node.current().cluster());
+        Handler handler = (method, arguments) -> switch (method.getName()) {
+            case "cluster" -> cluster;
+            case "close" -> {
+                node.stop();
+                yield null;
+            }
+            default -> forward(node.current(), method, arguments);
+        };
+        return (KeplerNode) proxy(node.toString(), handler, KeplerNode.class, NodeAdmin.class);
+    }
+
+    KeplerCluster cluster(Supplier<KeplerCluster> real) {
+        Handler handler = (method, arguments) -> {
+            Object result = forward(real.get(), method, arguments);
+            if (result instanceof CompletableFuture<?> created
+                    && method.getName().equals("createBucketAsync")) {
+                return then(created, (bucket, next) -> next.complete(bucket(real, ((Bucket) bucket).name())));
+            }
+            return result instanceof Bucket bucket ? bucket(real, bucket.name()) : result;
+        };
+        return (KeplerCluster) proxy("test cluster", handler, KeplerCluster.class, ClusterAdmin.class);
+    }
+
+    private Bucket bucket(Supplier<KeplerCluster> cluster, String name) {
+        Handler handler = (method, arguments) -> {
+            boolean mayLose = losesNextAnswer.get() && method.getName().matches("put|putAsync");
+            Object result = forward(cluster.get().bucket(name), method, arguments);
+            if (mayLose && result instanceof CompletableFuture<?> put) {
+                return then(put, this::loseOrDeliver);
+            } else if (mayLose && result instanceof FileInfo written && losesNextAnswer.getAndSet(false)) {
+                throw lost(written);
+            }
+            return result;
+        };
+        return (Bucket) proxy("bucket " + name, handler, Bucket.class);
+    }
+
+    private void loseOrDeliver(Object written, CompletableFuture<Object> answer) {
+        if (losesNextAnswer.getAndSet(false)) {
+            answer.completeExceptionally(lost((FileInfo) written));
+        } else {
+            answer.complete(written);
+        }
+    }
+
+    private static IndeterminateException lost(FileInfo file) {
+        return new IndeterminateException(
+                "put " + file.bucket() + "/" + file.key() + ": the answer was lost, as loseNextAnswer() asked. Version "
+                        + file.version() + " may have been written. Repeating it is safe",
+                file.version());
+    }
+
+    /** Unlike {@code thenApply}, this passes a failure on as it is. The futures of a node have no wrapper around it either. */
+    private static CompletableFuture<Object> then(
+            CompletableFuture<?> call, BiConsumer<Object, CompletableFuture<Object>> onSuccess) {
+        CompletableFuture<Object> next = new CompletableFuture<>();
+        call.whenComplete((result, failure) -> {
+            if (failure == null) {
+                onSuccess.accept(result, next);
+            } else {
+                next.completeExceptionally(failure);
+            }
+        });
+        return next;
+    }
+
+    private static Object proxy(String description, Handler handler, Class<?>... types) {
+        return Proxy.newProxyInstance(
+                types[0].getClassLoader(), types, (self, method, arguments) -> switch (method.getName()) {
+                    case "equals" -> self == arguments[0];
+                    case "hashCode" -> System.identityHashCode(self);
+                    case "toString" -> description;
+                    default -> handler.call(method, arguments);
+                });
+    }
+
+    private static @Nullable Object forward(Object target, Method method, Object @Nullable [] arguments)
+            throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+        }
+    }
+}
