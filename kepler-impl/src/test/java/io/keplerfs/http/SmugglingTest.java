@@ -34,9 +34,10 @@ class SmugglingTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"100000004", "10000000000000004", "80000004", "-4", "+4", "0x4", "4 4"})
+    @ValueSource(strings = {"100000004", "10000000000000004", "80000004", "-4", "+4", "0x4", "4 4", "4 "})
     void aChunkSizeThatOverflowsOrIsNoNumberIsRefused(String size) throws IOException {
         assertRefused(PUT + CHUNKED + "\r\n" + size + "\r\ntest\r\n0\r\n\r\n");
+        assertRefused(PUT + CHUNKED + "\r\n2\r\nok\r\n" + size + "\r\ntest\r\n0\r\n\r\n");
     }
 
     @ParameterizedTest
@@ -68,6 +69,12 @@ class SmugglingTest {
             })
     void aLineThatDoesNotEndWithCrLfIsRefused(String request) throws IOException {
         assertRefused(request);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PUT\0 /v1/files/box/k HTTP/1.1", "PUT /v1/files/box/k \0HTTP/1.1"})
+    void aControlCharacterInTheRequestLineIsRefused(String line) throws IOException {
+        assertRefused(line + "\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
     }
 
     @Test
