@@ -7,6 +7,7 @@ module io.keplerfs {
     exports io.keplerfs.admin;
     exports io.keplerfs.junit;
     exports io.keplerfs.lock;
+    exports io.keplerfs.nio;
     exports io.keplerfs.spi;
     exports io.keplerfs.values;
 
@@ -15,4 +16,7 @@ module io.keplerfs {
 
     uses io.keplerfs.KeplerProvider;
     uses io.keplerfs.admin.SalvageProvider;
+
+    provides java.nio.file.spi.FileSystemProvider with
+            io.keplerfs.nio.KeplerFileSystemProvider;
 }

@@ -18,8 +18,10 @@ import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
+import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +66,19 @@ class JavadocExamplesIT {
             Bucket reports = node.cluster().createBucket("reports");
             reports.put("2026/q3.txt", "hello".getBytes(UTF_8));
         }
+    }
+
+    @Test
+    void keplerFileSystems() throws IOException {
+        Bucket bucket = node.cluster().createBucket("files");
+
+        try (FileSystem files = KeplerFileSystems.of(bucket)) {
+            Path year = Files.createDirectories(files.getPath("/reports/2026"));
+            Files.writeString(year.resolve("q3.txt"), "hello");
+            Files.copy(year.resolve("q3.txt"), year.resolve("q4.txt")); // moves no byte
+        }
+
+        assertThat(bucket.get("reports/2026/q4.txt")).asString(UTF_8).isEqualTo("hello");
     }
 
     @Test

@@ -40,7 +40,16 @@ class LayersTest {
 
     /** The packages of kepler-api that each of them may use. All but {@code values} may also use the root package. */
     private static final Map<String, List<String>> API_LAYERS = Map.of(
-            "values", List.of(), "spi", List.of("values"), "admin", List.of("values"), "lock", List.of("values"));
+            "values",
+            List.of(),
+            "spi",
+            List.of("values"),
+            "admin",
+            List.of("values"),
+            "lock",
+            List.of("values"),
+            "nio",
+            List.of("values"));
 
     private static final List<String> ENTRY_POINTS = List.of("http", "client", "spring");
 
@@ -51,6 +60,7 @@ class LayersTest {
         layers.put("admin", List.of());
         layers.put("lock", List.of());
         layers.put("junit", List.of());
+        layers.put("nio", List.of());
         layers.put("fatal", List.of());
         layers.put("loop", List.of());
         layers.put("wire", List.of());
@@ -138,7 +148,7 @@ class LayersTest {
                 .resideInAPackage("io.keplerfs")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.keplerfs.admin..", "io.keplerfs.lock..")
+                .resideInAnyPackage("io.keplerfs.admin..", "io.keplerfs.lock..", "io.keplerfs.nio..")
                 .check(MAIN);
     }
 

@@ -1,0 +1,83 @@
+package io.keplerfs.nio;
+
+import io.keplerfs.KeplerNode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystemAlreadyExistsException;
+import java.nio.file.FileSystemNotFoundException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A node that URIs can name, with one file system for each bucket that they have named. Thread-safe. */
+final class RegisteredNode implements Closeable {
+    private static final Map<String, RegisteredNode> BY_LABEL = new ConcurrentHashMap<>();
+
+    private final KeplerNode node;
+    private final Map<String, BucketFileSystem> byBucket = new HashMap<>();
+
+    private RegisteredNode(KeplerNode node) {
+        this.node = node;
+    }
+
+    static RegisteredNode register(KeplerNode node) {
+        RegisteredNode registered = new RegisteredNode(node);
+        if (BY_LABEL.putIfAbsent(node.label(), registered) != null) {
+            throw new FileSystemAlreadyExistsException(
+                    "a node with the label " + node.label() + " is registered. Close its registration first");
+        }
+        return registered;
+    }
+
+    /**
+     * Returns the path that a URI names, and opens its file system if necessary.
+     *
+     * @param onlyIfNew whether to refuse a file system that is open
+     */
+    static Path find(URI uri, boolean onlyIfNew) {
+        String[] parts = Objects.requireNonNullElse(uri.getPath(), "").split("/", 3);
+        if (!KeplerFileSystemProvider.SCHEME.equalsIgnoreCase(uri.getScheme())
+                || parts.length < 2
+                || parts[1].isEmpty()
+                || uri.getQuery() != null
+                || uri.getFragment() != null) {
+            throw new IllegalArgumentException(uri + " does not have the form kepler://<label>/<bucket>/<key>");
+        }
+        RegisteredNode registered = BY_LABEL.get(Objects.requireNonNullElse(uri.getAuthority(), ""));
+        if (registered == null) {
+            throw notRegistered(uri.toString());
+        }
+        return registered.open(parts[1], onlyIfNew).getPath("/", parts.length == 3 ? parts[2] : "");
+    }
+
+    private synchronized FileSystem open(String bucket, boolean onlyIfNew) {
+        if (BY_LABEL.get(node.label()) != this) {
+            throw notRegistered(node.label());
+        }
+        BucketFileSystem files = byBucket.get(bucket);
+        if (files == null || !files.isOpen()) {
+            files = new BucketFileSystem(node.label(), node.cluster().bucket(bucket));
+            byBucket.put(bucket, files);
+        } else if (onlyIfNew) {
+            throw new FileSystemAlreadyExistsException(files.toString());
+        }
+        return files;
+    }
+
+    private static FileSystemNotFoundException notRegistered(String name) {
+        return new FileSystemNotFoundException(
+                name + " names no registered node. Call KeplerFileSystems.register first");
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        BY_LABEL.remove(node.label(), this);
+        for (BucketFileSystem files : byBucket.values()) {
+            files.close();
+        }
+    }
+}

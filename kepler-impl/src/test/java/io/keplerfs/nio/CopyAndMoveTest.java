@@ -1,0 +1,171 @@
+package io.keplerfs.nio;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Copies and moves that fail, race, or cross buckets and clusters. */
+class CopyAndMoveTest {
+    @RegisterExtension
+    static final TestFiles FILES = new TestFiles();
+
+    @RegisterExtension
+    static final TestFiles OTHER_CLUSTER = new TestFiles();
+
+    private static final byte[] CONTENT = TestFiles.random(3 * TestFiles.CHUNK_BYTES);
+    private static final PutOptions DESCRIBED =
+            PutOptions.defaults().withContentType("text/csv").withMetadata("author", "Ada");
+
+    private static void moveAOverB() throws IOException {
+        Files.move(FILES.path("a"), FILES.path("b"), REPLACE_EXISTING);
+    }
+
+    private static void assertArrived(Path target) throws IOException {
+        assertThat(Files.readAllBytes(target)).isEqualTo(CONTENT);
+        assertThat(Files.readAttributes(target, "kepler:contentType,meta:author"))
+                .isEqualTo(Map.of("contentType", "text/csv", "meta:author", "Ada"));
+    }
+
+    @Test
+    void aCopyIntoAnotherBucketReadsNoChunk() throws IOException {
+        FILES.bucket.put("a", CONTENT, DESCRIBED);
+        FILES.chunkReads.clear();
+
+        Path copy = Files.copy(
+                FILES.path("a"), KeplerFileSystems.of(FILES.newBucket()).getPath("b"));
+
+        assertThat(FILES.chunkReads).isEmpty();
+        assertArrived(copy);
+    }
+
+    @Test
+    void aMoveIntoAnotherClusterIsNotMisledByEqualNames() throws IOException {
+        FILES.node.cluster().createBucket("twin").put("a", CONTENT, DESCRIBED);
+        OTHER_CLUSTER.node.cluster().createBucket("twin").put("a", new byte[1]);
+        Path source = KeplerFileSystems.of(FILES.node.cluster().bucket("twin")).getPath("a");
+        Path target = KeplerFileSystems.of(OTHER_CLUSTER.node.cluster().bucket("twin"))
+                .getPath("a");
+
+        assertArrived(Files.move(source, target, REPLACE_EXISTING));
+        assertThat(source).doesNotExist();
+    }
+
+    @Test
+    void aMoveOntoItselfThroughAnotherFileSystemChangesNothing() throws IOException {
+        FileInfo before = FILES.bucket.put("a", CONTENT);
+
+        Files.move(FILES.path("a"), KeplerFileSystems.of(FILES.bucket).getPath("a"), REPLACE_EXISTING);
+
+        assertThat(FILES.bucket.find("a").map(FileInfo::etag)).contains(before.etag());
+    }
+
+    @Test
+    void aMoveThatCannotCopyLeavesBothFiles() throws IOException {
+        FILES.put("a", "b");
+        FILES.fail("join");
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB).isInstanceOf(UnavailableException.class);
+        assertThat(FILES.get("a") + FILES.get("b")).isEqualTo("ab");
+    }
+
+    @Test
+    void aMoveThatCannotDeleteSaysThatTheTargetIsWritten() throws IOException {
+        FILES.put("a", "b");
+        FILES.fail("delete");
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB)
+                .hasMessageContaining("the target is written")
+                .hasCauseInstanceOf(UnavailableException.class);
+        assertThat(FILES.get("a") + FILES.get("b")).isEqualTo("aa");
+    }
+
+    @Test
+    void aSourceThatChangesBeforeTheCopyMovesInItsNewVersion() throws IOException {
+        FILES.put("a");
+        FILES.before("join", () -> FILES.bucket.put("a", CONTENT, DESCRIBED));
+
+        moveAOverB();
+
+        assertArrived(FILES.path("b"));
+        assertThat(FILES.keys()).containsExactly("b");
+    }
+
+    @Test
+    void aSourceThatChangesAfterTheCopyIsNotDeleted() throws IOException {
+        FILES.put("a");
+        FILES.before("delete", () -> FILES.bucket.put("a", CONTENT, DESCRIBED));
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB)
+                .isExactlyInstanceOf(FileSystemException.class)
+                .hasCauseInstanceOf(PreconditionFailedException.class);
+        assertArrived(FILES.path("a"));
+        assertThat(FILES.get("b")).isEqualTo("a");
+    }
+
+    @Test
+    void ofTwoMovesOfOneFileOnlyOneSucceeds() throws IOException {
+        FILES.put("a");
+        FILES.before("delete", () -> Files.move(FILES.path("a"), FILES.path("c")));
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB).isExactlyInstanceOf(FileSystemException.class);
+        assertThat(FILES.keys()).containsExactly("b", "c");
+    }
+
+    @Test
+    void aSourceThatIsDeletedBeforeTheCopyLeavesTheTarget() throws IOException {
+        FILES.put("a", "b");
+        FILES.before("join", () -> FILES.bucket.delete("a"));
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB)
+                .isInstanceOf(NoSuchFileException.class)
+                .hasMessageStartingWith("a:");
+        assertThat(FILES.get("b")).isEqualTo("b");
+    }
+
+    @Test
+    void aTargetThatAppearsDuringAMoveIsNotReplaced() throws IOException {
+        FILES.put("a");
+        FILES.before("join", () -> FILES.put("b"));
+
+        assertThatThrownBy(() -> Files.move(FILES.path("a"), FILES.path("b")))
+                .isInstanceOf(FileAlreadyExistsException.class);
+        assertThat(FILES.get("a") + FILES.get("b")).isEqualTo("ab");
+    }
+
+    @Test
+    void aDirectoryWithEntriesIsRefusedBeforeTheTargetChanges() throws IOException {
+        FILES.put("a/x", "b");
+
+        assertThatThrownBy(CopyAndMoveTest::moveAOverB).isInstanceOf(DirectoryNotEmptyException.class);
+        assertThat(FILES.keys()).containsExactly("a/x", "b");
+    }
+
+    /** The JDK deletes the target before this file system hears of the copy. docs/nio.md warns of it. */
+    @Test
+    void aFailedMoveFromADiskKeepsTheSourceButLosesTheTarget(@TempDir Path disk) throws IOException {
+        FILES.put("b");
+        Path source = Files.writeString(disk.resolve("a"), "a");
+        FILES.fail("put");
+
+        assertThatThrownBy(() -> Files.move(source, FILES.path("b"), REPLACE_EXISTING))
+                .isInstanceOf(UnavailableException.class);
+        assertThat(source).hasContent("a");
+        assertThat(FILES.keys()).isEmpty();
+    }
+}

@@ -1,0 +1,81 @@
+package io.keplerfs.nio;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.UnavailableException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The file system over the bucket of a remote client. */
+class RemoteFilesTest {
+    private static KeplerNode node;
+    private static KeplerCluster remote;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .dataDirectory(directory)
+                .httpPort(0)
+                .build());
+        remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
+    }
+
+    @AfterAll
+    static void close() {
+        remote.close();
+        node.close();
+    }
+
+    private static Path rootOf(String bucket) throws IOException {
+        return KeplerFileSystems.of(remote.createBucket(bucket)).getPath("/");
+    }
+
+    @Test
+    void aLargeFileIsWrittenMovedAndRead() throws IOException {
+        byte[] content = TestFiles.random(PartBuffer.MEMORY_BYTES + 100);
+        Path directory = Files.createDirectory(rootOf("large").resolve("a"));
+
+        Path file = Files.move(Files.write(directory.resolve("b"), content), directory.resolve("c"));
+
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(content.length - 200);
+            assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(content, content.length - 200, content.length));
+        }
+    }
+
+    @Test
+    void aReaderFailsIfItsFileIsReplaced() throws IOException {
+        Path file = Files.writeString(rootOf("replaced").resolve("a"), "old");
+        try (InputStream in = Files.newInputStream(file)) {
+            Files.writeString(file, "new");
+
+            assertThatThrownBy(in::read).isInstanceOf(UnavailableException.class);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void everyCallEndsAsOnADisk(@TempDir Path disk) throws IOException {
+        int number = 0;
+        for (SameOutcomeTest.Call call : SameOutcomeTest.calls()) {
+            String name = "call-" + ++number;
+            Path directory = Files.createDirectory(disk.toRealPath().resolve(name));
+            assertThat(SampleTree.in(rootOf(name)).outcomeOf(call.call()))
+                    .as(call.name())
+                    .isEqualTo(SampleTree.in(directory).outcomeOf(call.call()));
+        }
+    }
+}

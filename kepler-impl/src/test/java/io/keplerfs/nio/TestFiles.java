@@ -1,0 +1,148 @@
+package io.keplerfs.nio;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PipedInputStream;
+import java.io.SequenceInputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.FileSystem;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/** Runs a node in memory for a test class, and gives each test a new bucket and its file system. */
+final class TestFiles implements BeforeAllCallback, BeforeEachCallback, AfterAllCallback {
+    static final int CHUNK_BYTES = 128 << 10;
+
+    /** The chunks that the node has read from its store, in this test. */
+    final List<ChunkId> chunkReads = new CopyOnWriteArrayList<>();
+
+    /** The methods of the bucket that the file system has called, in this test. */
+    final List<String> calls = new CopyOnWriteArrayList<>();
+
+    private final Map<String, Action> beforeCall = new ConcurrentHashMap<>();
+    private int buckets;
+
+    KeplerNode node;
+    Bucket bucket;
+    FileSystem system;
+
+    interface Action {
+        void run() throws IOException;
+    }
+
+    interface Observer {
+        void before(String method, Object[] arguments) throws IOException;
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) throws IOException {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        Store store = observed(Store.class, network.newStore(), (method, arguments) -> {
+            if (method.equals("readChunk")) {
+                chunkReads.add((ChunkId) arguments[0]);
+            }
+        });
+        node = KeplerNode.start(KeplerOptions.inMemory("node_a", network)
+                .chunkSizeBytes(CHUNK_BYTES)
+                .store(() -> store)
+                .build());
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) throws IOException {
+        chunkReads.clear();
+        calls.clear();
+        beforeCall.clear();
+        bucket = newBucket();
+        system = KeplerFileSystems.of(observed(Bucket.class, bucket, (method, arguments) -> {
+            calls.add(method);
+            Objects.requireNonNullElse(beforeCall.remove(method), () -> {}).run();
+        }));
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        node.close();
+    }
+
+    Bucket newBucket() throws IOException {
+        return node.cluster().createBucket("bucket-" + ++buckets);
+    }
+
+    Path path(String text) {
+        return system.getPath(text);
+    }
+
+    /** Writes files past the file system. Each has its key as content. */
+    void put(String... keys) throws IOException {
+        for (String key : keys) {
+            bucket.put(key, key.getBytes(UTF_8));
+        }
+    }
+
+    String get(String key) throws IOException {
+        return new String(bucket.get(key), UTF_8);
+    }
+
+    List<String> keys() {
+        return StreamSupport.stream(bucket.list("").spliterator(), false)
+                .map(FileInfo::key)
+                .toList();
+    }
+
+    /** Runs an action once, when the file system is about to call this method of the bucket. */
+    void before(String method, Action action) {
+        beforeCall.put(method, action);
+    }
+
+    void fail(String method) {
+        before(method, () -> {
+            throw new UnavailableException("the test refuses " + method);
+        });
+    }
+
+    static byte[] random(int length) {
+        byte[] bytes = new byte[length];
+        new Random(length).nextBytes(bytes);
+        return bytes;
+    }
+
+    static InputStream failingAfter(String start) {
+        InputStream broken = new PipedInputStream(); // its reads fail, because it is not connected
+        return new SequenceInputStream(new ByteArrayInputStream(start.getBytes(UTF_8)), broken);
+    }
+
+    static <T> T observed(Class<T> type, T real, Observer observer) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
+                    observer.before(method.getName(), given);
+                    try {
+                        return method.invoke(real, given);
+                    } catch (InvocationTargetException failure) {
+                        throw failure.getCause();
+                    }
+                }));
+    }
+}
