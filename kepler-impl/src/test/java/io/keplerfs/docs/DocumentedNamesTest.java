@@ -60,7 +60,7 @@ class DocumentedNamesTest {
         Matcher code = CODE.matcher(document);
         while (code.find()) {
             Matcher name = NAME.matcher(code.group(1));
-            if (!name.matches() || FOREIGN.contains(String.valueOf(name.group("type")))) {
+            if (!name.matches() || FOREIGN.contains(String.valueOf(name.group("type"))) || isInJdk(code.group(1))) {
                 continue;
             }
             type = name.group("type") == null ? type : name.group("type");
@@ -70,6 +70,11 @@ class DocumentedNamesTest {
             }
         }
         return missing;
+    }
+
+    /** Whether this is the full name of a type of the JDK. */
+    private static boolean isInJdk(String name) {
+        return ClassLoader.getPlatformClassLoader().getResource(name.replace('.', '/') + ".class") != null;
     }
 
     private boolean exists(String type, String member) {
