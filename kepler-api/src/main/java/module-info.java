@@ -1,11 +1,13 @@
 /** The API of KeplerFS for applications, and three SPIs whose implementations an application can replace. */
 module io.keplerfs {
+    requires static java.sql;
     requires static org.jspecify;
     requires static org.junit.jupiter.api;
 
     exports io.keplerfs;
     exports io.keplerfs.admin;
     exports io.keplerfs.junit;
+    exports io.keplerfs.jdbc;
     exports io.keplerfs.lock;
     exports io.keplerfs.nio;
     exports io.keplerfs.spi;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 
 /**
  * Stores named files. A bucket object is a handle: making one does no I/O, and calls fail with
@@ -317,6 +318,40 @@ public interface Bucket {
 
     /** Async twin of {@link #listPage}. */
     CompletableFuture<ListPage> listPageAsync(ListOptions options);
+
+    /**
+     * Publishes the puts and deletes of this bucket, through whichever node they came. See docs/changes.md.
+     *
+     * <ul>
+     *   <li>Each change arrives at least once. The changes of one key arrive in the order of its versions. A version that was
+     *       replaced before the subscriber asked for it is left out.
+     *   <li>Each subscriber has a daemon thread of its own, and may block on it. The feed never completes: cancel it.
+     *   <li>The feed waits while the cluster is unavailable. It ends with {@code onError} for the other exceptions of {@link
+     *       #changePage}, and when its node or client is closed.
+     * </ul>
+     *
+     * @param cursor the {@link Change#cursor} of the last change that was handled, also through another node. Without one, the feed
+     *     begins with every file that exists, and with recent deletes
+     */
+    default Flow.Publisher<Change> changes(Optional<String> cursor) {
+        Objects.requireNonNull(cursor, "cursor");
+        return subscriber -> ChangeSubscription.start(this, cursor, subscriber);
+    }
+
+    /**
+     * Reads the next changes, for callers that ask by themselves. Order and cursor are those of {@link #changes}. It does not wait
+     * for a change.
+     *
+     * @throws InvalidRequestException if the text is no cursor of this bucket
+     * @throws PreconditionFailedException if the cursor is of another cluster, or if it is more than 7 days old and the cluster has
+     *     forgotten a delete that it has not passed. Begin again without a cursor
+     */
+    default ChangePage changePage(Optional<String> cursor) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).changePageAsync(cursor));
+    }
+
+    /** Async twin of {@link #changePage}. */
+    CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor);
 
     /**
      * Versions that were replaced by a concurrent write because of {@link Durability#FAST}. They are kept for a while.

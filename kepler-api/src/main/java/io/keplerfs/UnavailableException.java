@@ -17,7 +17,13 @@ public final class UnavailableException extends KeplerException {
     private static final Duration RETRY_WHEN_FULL = Duration.ofSeconds(30);
 
     private final Duration retryAfter;
-    private final boolean noSpace;
+    private final Kind kind;
+
+    private enum Kind {
+        OUTAGE,
+        NO_SPACE,
+        CLOSED
+    }
 
     /** @param message what happened, with which values, and what to do */
     public UnavailableException(String message) {
@@ -34,23 +40,38 @@ public final class UnavailableException extends KeplerException {
      * @param retryAfter see {@link #retryAfter()}
      */
     public UnavailableException(String message, Duration retryAfter, @Nullable Throwable cause) {
-        this(message, retryAfter, false, cause);
+        this(message, retryAfter, Kind.OUTAGE, cause);
     }
 
-    private UnavailableException(String message, Duration retryAfter, boolean noSpace, @Nullable Throwable cause) {
+    private UnavailableException(String message, Duration retryAfter, Kind kind, @Nullable Throwable cause) {
         super(message, cause);
         this.retryAfter = retryAfter;
-        this.noSpace = noSpace;
+        this.kind = kind;
     }
 
     /** Makes the exception for full disks: that of the answering node, or those of too many owners. */
     public static UnavailableException noSpace(String message, @Nullable Throwable cause) {
-        return new UnavailableException(message, RETRY_WHEN_FULL, true, cause);
+        return new UnavailableException(message, RETRY_WHEN_FULL, Kind.NO_SPACE, cause);
     }
 
     /** True if disks are full. Delete files, or add disks or nodes. */
     public boolean isNoSpace() {
-        return noSpace;
+        return kind == Kind.NO_SPACE;
+    }
+
+    /** Makes the exception for a call to a node or client that the application has closed. */
+    public static UnavailableException closed(String message, @Nullable Throwable cause) {
+        return new UnavailableException(message, DEFAULT_RETRY, Kind.CLOSED, cause);
+    }
+
+    /** True if the application has closed the node or client that it called. Another try through it cannot succeed. */
+    public boolean isClosed() {
+        return kind == Kind.CLOSED;
+    }
+
+    /** The same outcome with the stack of the caller. */
+    UnavailableException again() {
+        return new UnavailableException(String.valueOf(getMessage()), retryAfter, kind, this);
     }
 
     /** Time to wait before the next try. */

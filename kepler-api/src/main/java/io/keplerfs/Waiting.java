@@ -103,9 +103,7 @@ public final class Waiting {
         } else if (cause instanceof IndeterminateException maybe) {
             return new IndeterminateException(message, maybe.version(), cause);
         } else if (cause instanceof UnavailableException unavailable) {
-            return unavailable.isNoSpace()
-                    ? UnavailableException.noSpace(message, cause)
-                    : new UnavailableException(message, unavailable.retryAfter(), cause);
+            return unavailable.again();
         } else if (cause instanceof ForbiddenException) {
             return new ForbiddenException(message, cause);
         } else if (cause instanceof CorruptFileException) {

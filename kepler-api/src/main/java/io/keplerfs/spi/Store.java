@@ -274,6 +274,20 @@ public interface Store extends AutoCloseable {
         /** Registers above the cursor that are not {@link RegisterRow#live}, mostly tombstones. Null from the start. */
         List<RegisterRow> tombstonesAfter(@Nullable RegisterKey cursor, int limit);
 
+        /**
+         * When this store got the value of a register, 0 if it has none. {@link Transaction#putRegister} stamps a row whose accepted
+         * ballot changes with {@link StampedRegister#stampAt} its time. If the bucket has a stamp that is as high, it takes the
+         * highest plus one. So a reader who has seen one stamp finds all later writes above it.
+         */
+        long stampOf(RegisterKey key);
+
+        /**
+         * The registers of a bucket with a stamp above this one, the lowest stamp first. Other registers cost nothing.
+         *
+         * @param limit most registers, at least 1. Further ones with the stamp of the last one come too
+         */
+        List<StampedRegister> stampedAfter(String bucket, long stamp, int limit);
+
         /** Whether there is no register at all. */
         boolean hasNoRegisters();
 
@@ -414,6 +428,9 @@ public interface Store extends AutoCloseable {
     interface Transaction extends Snapshot {
         /** Inserts or replaces by key. */
         void putRegister(RegisterRow row);
+
+        /** Sets the {@linkplain #stampOf stamp} of a register that exists, for example to the one that its former owner gave it. */
+        void restamp(RegisterKey key, long stamp);
 
         /** Removes the register, if there is one. */
         void removeRegister(RegisterKey key);

@@ -1,6 +1,7 @@
 package io.keplerfs.lock;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
@@ -156,6 +157,11 @@ final class MemoryBucket implements Bucket {
     @Override
     public PartUploads partUploads() {
         throw new UnsupportedOperationException("parts are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+        throw new UnsupportedOperationException("no lock reads changes");
     }
 
     @Override

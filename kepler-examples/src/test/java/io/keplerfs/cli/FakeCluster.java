@@ -2,6 +2,7 @@ package io.keplerfs.cli;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.ChangePage;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
@@ -355,6 +356,11 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         @Override
         public PartUploads partUploads() {
             throw new UnsupportedOperationException("parts are tested with real nodes");
+        }
+
+        @Override
+        public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+            throw new UnsupportedOperationException("no command reads changes");
         }
 
         @Override

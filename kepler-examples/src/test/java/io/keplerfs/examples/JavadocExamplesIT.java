@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Change;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.IndeterminateException;
@@ -16,21 +17,30 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.RepairStatus;
+import io.keplerfs.jdbc.KeplerOutbox;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.RepairJob;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Flow;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.sqlite.SQLiteDataSource;
 
 /** Runs the examples in the Javadoc of kepler-api. {@link JavadocExamplesTest} checks that both are the same. */
 class JavadocExamplesIT {
@@ -66,6 +76,72 @@ class JavadocExamplesIT {
             Bucket reports = node.cluster().createBucket("reports");
             reports.put("2026/q3.txt", "hello".getBytes(UTF_8));
         }
+    }
+
+    private final CompletableFuture<String> storedLast = new CompletableFuture<>();
+
+    private static void index(String key, boolean deleted) {
+        System.out.println(key + (deleted ? " was deleted" : " was written"));
+    }
+
+    private void storeCursor(String cursor) {
+        storedLast.complete(cursor);
+    }
+
+    @Test
+    void changes() throws IOException {
+        Bucket bucket = node.cluster().createBucket("photos");
+        Optional<String> storedCursor = Optional.empty();
+
+        bucket.changes(storedCursor).subscribe(new Flow.Subscriber<Change>() {
+            @Override
+            public void onSubscribe(Flow.Subscription subscription) {
+                subscription.request(Long.MAX_VALUE);
+            }
+
+            @Override
+            public void onNext(Change change) {
+                index(change.key(), change.deleted()); // may block, and may call the bucket
+                storeCursor(change.cursor());
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                failure.printStackTrace();
+            }
+
+            @Override
+            public void onComplete() {}
+        });
+
+        bucket.put("cat.jpg", new byte[1]);
+        assertThat(storedLast).succeedsWithin(Duration.ofSeconds(30));
+    }
+
+    private static void insertInvoice(Connection connection, int number) throws SQLException {
+        connection.createStatement().execute("CREATE TABLE invoices AS SELECT " + number);
+    }
+
+    @Test
+    void outbox() throws Exception {
+        SQLiteDataSource database = new SQLiteDataSource();
+        database.setUrl("jdbc:sqlite:" + directory.resolve("shop.db"));
+        Bucket invoices = node.cluster().createBucket("invoices");
+        InputStream content = new ByteArrayInputStream(new byte[7]);
+
+        KeplerOutbox.createTable(database); // unless it exists
+        KeplerOutbox outbox = KeplerOutbox.start(database, node.cluster());
+
+        try (Connection connection = database.getConnection()) {
+            connection.setAutoCommit(false);
+            insertInvoice(connection, 42);
+            outbox.put(connection, invoices, "42.pdf", content);
+            connection.commit(); // the file appears a moment later, even if this process dies now
+        }
+
+        outbox.flush();
+        outbox.close();
+        assertThat(invoices.get("42.pdf")).hasSize(7);
     }
 
     @Test

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares each {@code <pre>{@code ...}</pre>} in the Javadoc of kepler-api with code that is compiled and run. To add an example,
@@ -67,9 +69,10 @@ class JavadocExamplesTest {
         return COMPILED.stream().map(file -> lines(read(file))).collect(Collectors.joining("\n"));
     }
 
-    @Test
-    void theExampleInTheDocumentOnLocksIsCompiledCode() {
-        String document = read(Path.of("..", "docs", "locks.md"));
+    @ParameterizedTest
+    @ValueSource(strings = {"locks.md", "changes.md", "outbox.md"})
+    void theFirstExampleOfADocumentIsCompiledCode(String name) {
+        String document = read(Path.of("..", "docs", name));
         int begin = document.indexOf("```java\n") + "```java\n".length();
 
         assertThat(compiled()).contains(lines(document.substring(begin, document.indexOf("\n```", begin))));

@@ -120,6 +120,10 @@ final class ApiUrls {
         return path("v1/chunks/" + id);
     }
 
+    static HttpUrl changes(String bucket) {
+        return path("v1/changes/" + checkedBucket(bucket));
+    }
+
     static HttpUrl conflicts(String bucket) {
         return path("v1/conflicts/" + checkedBucket(bucket));
     }

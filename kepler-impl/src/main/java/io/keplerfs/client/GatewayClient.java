@@ -239,7 +239,7 @@ final class GatewayClient implements AutoCloseable {
     }
 
     private static UnavailableException closed(String what) {
-        return new UnavailableException(what + ": the client is closed. Nothing was sent");
+        return UnavailableException.closed(what + ": the client is closed. Nothing was sent", null);
     }
 
     private record Task<T>(Callable<T> call, CompletableFuture<T> future, Executor completion) implements Runnable {

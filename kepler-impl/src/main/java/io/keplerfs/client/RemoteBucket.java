@@ -3,6 +3,7 @@ package io.keplerfs.client;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -195,6 +196,11 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
         return client.async(() -> client.send(requests.list(name, options), ResponseJson::listPage));
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+        return client.async(() -> client.send(requests.changes(name, cursor), ResponseJson::changePage));
     }
 
     @Override

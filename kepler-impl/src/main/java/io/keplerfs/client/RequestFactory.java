@@ -230,6 +230,14 @@ final class RequestFactory {
                 what -> read(what, page(ApiUrls.conflicts(bucket), options).build()));
     }
 
+    GatewayRequest changes(String bucket, Optional<String> cursor) throws InvalidRequestException {
+        return harmless("changes of " + bucket, "GET", () -> {
+            HttpUrl.Builder url = ApiUrls.changes(bucket).newBuilder();
+            cursor.ifPresent(text -> url.addQueryParameter("cursor", text));
+            return url.build();
+        });
+    }
+
     GatewayRequest uploads(String bucket, ListOptions options) throws InvalidRequestException {
         return harmless(
                 "list uploads of " + bucket,

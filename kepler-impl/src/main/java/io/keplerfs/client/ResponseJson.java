@@ -5,6 +5,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
@@ -107,6 +109,23 @@ final class ResponseJson {
                 field(part, "sizeBytes").getAsLong(),
                 text(part, "tag"),
                 optional(part, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())));
+    }
+
+    static ChangePage changePage(Response response) throws IOException {
+        return parsed(
+                response,
+                page -> new ChangePage(
+                        list(page, "changes", ResponseJson::change),
+                        text(page, "cursor"),
+                        field(page, "more").getAsBoolean()));
+    }
+
+    private static Change change(JsonObject change) {
+        return new Change(
+                text(change, "key"),
+                VersionId.parse(text(change, "version")),
+                field(change, "deleted").getAsBoolean(),
+                text(change, "cursor"));
     }
 
     static ConflictPage conflictPage(Response response) throws IOException {

@@ -5,6 +5,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -43,17 +44,29 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     /** Names the index, because SQLite may otherwise scan the whole table with every live register in it. */
     private static final String NOT_LIVE = SELECT + "INDEXED BY files_not_live WHERE listed_bytes = 0 AND " + ABOVE;
 
-    private static final String INSERT =
-            "INSERT INTO files(" + COLUMNS + ", listed, cell) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    /** The stamp of a new value, given the stamp of the present time as ?15. That is 0 if the value stays. */
+    private static final String NEXT_STAMP =
+            "(SELECT max(?15, coalesce(max(stamp), 0) + 1) FROM files WHERE bucket = ?1 AND stamp > 0)";
+
+    private static final String INSERT = "INSERT INTO files(" + COLUMNS + ", listed, stamp, cell)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, iif(?15, " + NEXT_STAMP + ", 0), ?16)";
 
     /** SQLite rewrites an index if a statement sets one of its columns. So these two set only what changes. */
     private static final String ACCEPT =
             "UPDATE files SET (promised_time, promised_node, accepted_time, accepted_node, value, memory,"
-                    + " listed_bytes, checksum, log_position, log_bytes, listed)"
-                    + " = (?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)" + THIS_KEY;
+                    + " listed_bytes, checksum, log_position, log_bytes, listed, stamp)"
+                    + " = (?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, iif(?15, " + NEXT_STAMP + ", stamp))"
+                    + THIS_KEY;
 
     private static final String PROMISE =
             "UPDATE files SET promised_time = ?4, promised_node = ?5, checksum = ?6" + THIS_KEY;
+
+    private static final String STAMPED_ABOVE = " FROM files WHERE bucket = ?1 AND stamp > 0 AND stamp > ?2";
+
+    private static final String STAMPED = "SELECT bucket, shard, key, accepted_time, accepted_node, stamp"
+            + STAMPED_ABOVE
+            + " AND stamp <= (SELECT max(stamp) FROM (SELECT stamp" + STAMPED_ABOVE + " ORDER BY stamp LIMIT ?3))"
+            + " ORDER BY stamp";
 
     /** At most 16 MiB together. */
     private static final int MAX_RECENT = 512;
@@ -123,18 +136,36 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         return sql.number("SELECT EXISTS(SELECT 1 FROM files)") == 0;
     }
 
-    void put(RegisterRow row) {
+    long stampOf(RegisterKey key) {
+        return sql.number("SELECT stamp FROM files" + THIS_KEY, key);
+    }
+
+    List<StampedRegister> stampedAfter(String bucket, long stamp, int limit) {
+        return sql.list(
+                STAMPED,
+                row -> new StampedRegister(row.register(1), row.ballot(4), row.int64(6)),
+                bucket,
+                stamp,
+                limit);
+    }
+
+    void restamp(RegisterKey key, long stamp) {
+        change("UPDATE files SET stamp = ?4" + THIS_KEY, key, stamp);
+    }
+
+    void put(RegisterRow row, long nowMillis) {
         Stored before = findRecent(row.key());
         RegisterRow old = before.row();
         if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
-            write(row, log(row, before.span()), before);
+            long stamp = row.accepted().equals(old.accepted()) ? 0 : Math.max(1, StampedRegister.stampAt(nowMillis));
+            write(row, log(row, before.span()), before, stamp);
         } else if (before.exists()
                 && row.listedBytes() == old.listedBytes()
                 && Arrays.equals(row.memory(), old.memory())) {
             change(PROMISE, row.key(), row.promised(), RegisterChecksum.of(row));
             remember(new Stored(row, before.span(), true));
         } else {
-            write(row, before.span(), before);
+            write(row, before.span(), before, 0);
         }
     }
 
@@ -146,7 +177,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         return values.append(new LogEntry.Accepted(row.key(), row.accepted(), row.value()), replaced);
     }
 
-    private void write(RegisterRow row, LogSpan span, Stored before) {
+    private void write(RegisterRow row, LogSpan span, Stored before, long stamp) {
         RegisterKey key = row.key();
         DigestCell cell = DigestCell.of(key);
         int counted = DigestCell.counts(row) ? cell.index() : NOWHERE;
@@ -154,7 +185,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
         byte[] inRow = span.isNone() || row.value().length <= MAX_VALUE_IN_ROW ? row.value() : NONE;
         List<Object> columns = Lists.newArrayList(row.promised(), row.accepted(), inRow, row.memory());
         Collections.addAll(columns, row.listedBytes(), RegisterChecksum.of(row), span.position(), span.bytes());
-        columns.add(RegisterListing.column(row));
+        Collections.addAll(columns, RegisterListing.column(row), stamp);
         if (!before.exists()) {
             columns.add(counted);
         }
@@ -177,7 +208,7 @@ record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues values
     void logAgain(RegisterKey key) {
         Stored stored = find(key);
         if (stored.exists()) {
-            write(stored.row(), log(stored.row(), stored.span()), stored);
+            write(stored.row(), log(stored.row(), stored.span()), stored, 0);
         }
     }
 

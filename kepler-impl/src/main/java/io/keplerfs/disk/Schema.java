@@ -18,7 +18,7 @@ import java.util.List;
  * files              the registers; key sorts by its UTF-8 bytes (SQLite compares TEXT with memcmp);
  *                    value and memory are opaque here; a long value is only at log_position, see {@link LogSpan};
  *                    listed_bytes = 0 if no listing shows it; listed is drawn at {@link RegisterListing};
- *                    checksum is drawn at {@link RegisterChecksum}
+ *                    checksum is drawn at {@link RegisterChecksum}; stamp = when this node got the value, in microseconds
  * log_segments       how much of each segment of the commit log is still needed
  * files_aside        registers kept from an ownership that has ended, for operators only
  * peers              members of earlier runs; last_seen = when the row was written
@@ -270,6 +270,12 @@ final class Schema {
             "CREATE TABLE log_segments(number INTEGER PRIMARY KEY, live_bytes INTEGER NOT NULL)",
             "INSERT INTO settings SELECT 'unconverted', x'0000000000000001' WHERE EXISTS (SELECT 1 FROM files)");
 
+    /** Adds the stamps by which a change feed finds new values. An existing value gets the time of its ballot. */
+    private static final List<String> STAMPS = List.of(
+            "ALTER TABLE files ADD COLUMN stamp INTEGER NOT NULL DEFAULT 0",
+            "UPDATE files SET stamp = max(1, (accepted_time >> 16) * 1000) WHERE accepted_time > 0",
+            "CREATE INDEX files_stamp ON files(bucket, stamp) WHERE stamp > 0");
+
     /** Step i leads from version i to version i + 1. */
     private static final List<List<String>> STEPS = List.of(
             FIRST,
@@ -283,7 +289,8 @@ final class Schema {
             LIVE_REFERENCES,
             CHECKSUMS,
             PENDING_CHECKSUMS,
-            COMMIT_LOG);
+            COMMIT_LOG,
+            STAMPS);
 
     private Schema() {}
 

@@ -9,6 +9,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
 import java.util.List;
@@ -137,7 +138,22 @@ final class SqlTransaction implements ChunkTable, ReferenceTable, QueueTable, Pe
 
     @Override
     public void putRegister(RegisterRow row) {
-        changing(row.key()).registers().put(row);
+        changing(row.key()).registers().put(row, nowMillis());
+    }
+
+    @Override
+    public long stampOf(RegisterKey key) {
+        return tables().registers().stampOf(key);
+    }
+
+    @Override
+    public List<StampedRegister> stampedAfter(String bucket, long stamp, int limit) {
+        return tables().registers().stampedAfter(bucket, stamp, limit);
+    }
+
+    @Override
+    public void restamp(RegisterKey key, long stamp) {
+        changing(key).registers().restamp(key, stamp);
     }
 
     @Override

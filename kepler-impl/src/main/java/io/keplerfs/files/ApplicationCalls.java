@@ -101,7 +101,7 @@ public final class ApplicationCalls {
     }
 
     UnavailableException closed() {
-        return new UnavailableException(node + " is closed");
+        return UnavailableException.closed(node + " is closed", null);
     }
 
     boolean hasEnded() {
@@ -204,7 +204,7 @@ public final class ApplicationCalls {
     private Throwable outcome(Throwable thrown, Supplier<KeplerException> ifCutOff) {
         Throwable failure = CompletionFailures.unwrap(thrown);
         if (failure instanceof RejectedExecutionException) {
-            return new UnavailableException(node + " is closed", failure);
+            return UnavailableException.closed(node + " is closed", failure);
         }
         boolean explained = failure instanceof KeplerException && !(failure.getCause() instanceof InterruptedException);
         if (failure == null || explained || !hasEnded()) {

@@ -1,6 +1,7 @@
 package io.keplerfs.files;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves a bucket from this node. Thread-safe. */
@@ -133,6 +135,14 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
             NameRules.checkFile(name, key);
             refuseFastConditions(options.durability(), WriteCondition.of(options));
             return services.writer.delete(name, key, options, version);
+        });
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+        return async.read(() -> {
+            NameRules.checkBucket(name);
+            return services.changes.page(name, cursor);
         });
     }
 

@@ -22,6 +22,7 @@ final class FileServices {
     final FileWriter writer;
     final FileJoiner joiner;
     final Lister lister;
+    final ChangeFeed changes;
     final PartUploadRecords partUploads;
     final Parts parts;
     final FormerClusterFiles formerClusterFiles;
@@ -38,6 +39,7 @@ final class FileServices {
         writer = new FileWriter(node, versions, buckets, uploads, committer, fastWrites);
         joiner = new FileJoiner(node, versions, buckets, writer);
         lister = new Lister(node, buckets);
+        changes = new ChangeFeed(node, buckets, lister);
         partUploads = new PartUploadRecords(node, versions, buckets, committer);
         parts = new Parts(node, partUploads, writer, joiner, lister);
         formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites);

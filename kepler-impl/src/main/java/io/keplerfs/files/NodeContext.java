@@ -92,6 +92,7 @@ public record NodeContext(
      * @param longestUpload time after which an upload can no longer be committed. It must be the same on every node
      * @param conflictRetention time for which the losing version of a conflict is kept
      * @param tombstoneRetention shortest time for which a tombstone is kept
+     * @param cursorLife time for which the cursor of a change feed can be used
      */
     public record Limits(
             int chunkSizeBytes,
@@ -102,7 +103,8 @@ public record NodeContext(
             AsyncSemaphore listings,
             Duration longestUpload,
             Duration conflictRetention,
-            Duration tombstoneRetention) {}
+            Duration tombstoneRetention,
+            Duration cursorLife) {}
 
     /** The time of the cluster. */
     long nowMillis() {

@@ -25,6 +25,8 @@
  *   chunks     AcceptorServer, at each owner of the register → ReleaseTask → ReplacedVersionCleanup → ChunkHandoff.release
  *              → an hour later GarbageCollector (package repair)
  *
+ * changes  EmbeddedBucket → ChangeFeed → Registers.changes (which keys), Registers.readSettled (their versions)
+ *
  * merge    FormerClusterFiles (reads the registers of a former cluster) → FastWrites → Registers.change
  * </pre>
  */

@@ -123,6 +123,7 @@ final class Dispatcher {
             case LISTING -> list(exchange, target);
             case UPLOADS -> parts.list(exchange, target, page(target.query()));
             case UPLOAD -> parts.serve(exchange, target);
+            case CHANGES -> changes(exchange, target);
             case CONFLICTS -> conflicts(exchange, target);
             case CONFLICT -> conflict(exchange, target);
             case BUCKET -> bucket(exchange, target);
@@ -220,6 +221,13 @@ final class Dispatcher {
                         .conflicts()
                         .dropAsync(target.key(), OptionsParser.loser(target.query())),
                 existed -> deleted(exchange, existed));
+    }
+
+    private void changes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("cursor");
+        exchange.then(
+                cluster.bucket(target.bucket()).changePageAsync(target.query().text("cursor")),
+                page -> exchange.answer(FileJson.changes(page)));
     }
 
     private void conflicts(Exchange exchange, RequestTarget target) throws RefusedRequestException {

@@ -29,6 +29,7 @@ enum Endpoint {
     UPLOAD("/v1/uploads/{bucket}/{key}", Map.of("GET", WRITE, "PUT", WRITE, "POST", WRITE, "DELETE", WRITE)),
     /** The buckets are in the body, so the route checks the rights to read and to write. */
     COPIES("/v1/copies", Map.of("POST", ANY_KEY)),
+    CHANGES("/v1/changes/{bucket}", Map.of("GET", READ)),
     CONFLICTS("/v1/conflicts/{bucket}", Map.of("GET", READ)),
     CONFLICT("/v1/conflicts/{bucket}/{key}", Map.of("GET", READ, "DELETE", WRITE)),
     CLUSTER("/v1/cluster", Map.of("GET", ANY_KEY)),

@@ -2,6 +2,8 @@ package io.keplerfs.http;
 
 import com.google.common.io.CharStreams;
 import com.google.gson.stream.JsonWriter;
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.FileInfo;
@@ -31,6 +33,20 @@ final class FileJson {
                 out.value(prefix);
             }
             out.endArray().name("next").value(page.next().orElse(null)).endObject();
+        });
+    }
+
+    static Reply changes(ChangePage page) {
+        return reply(HttpResponseStatus.OK, out -> {
+            out.beginObject().name("changes").beginArray();
+            for (Change change : page.changes()) {
+                out.beginObject().name("key").value(change.key());
+                out.name("version").value(change.version().toString());
+                out.name("deleted").value(change.deleted());
+                out.name("cursor").value(change.cursor()).endObject();
+            }
+            out.endArray().name("cursor").value(page.cursor());
+            out.name("more").value(page.more()).endObject();
         });
     }
 

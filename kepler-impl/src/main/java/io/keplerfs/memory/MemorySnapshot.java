@@ -1,6 +1,7 @@
 package io.keplerfs.memory;
 
 import io.keplerfs.memory.MemoryTables.ReferenceId;
+import io.keplerfs.memory.MemoryTables.StampId;
 import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
@@ -14,6 +15,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
@@ -30,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -96,6 +99,30 @@ class MemorySnapshot implements Store.Snapshot {
     static <K, V> Stream<V> stream(Map<K, V> part) {
         Iterator<V> values = part.values().iterator();
         return StreamSupport.stream(Spliterators.spliteratorUnknownSize(values, Spliterator.ORDERED), false);
+    }
+
+    @Override
+    public final long stampOf(RegisterKey key) {
+        return tables().stamps.getOrDefault(key, 0L);
+    }
+
+    @Override
+    public final List<StampedRegister> stampedAfter(String bucket, long stamp, int limit) {
+        List<StampedRegister> found = new ArrayList<>();
+        for (StampId id : stampsAbove(bucket, stamp)) {
+            if (found.size() >= limit
+                    && id.stamp() > found.get(found.size() - 1).stamp()) {
+                break;
+            }
+            found.add(new StampedRegister(id.key(), register(id.key()).accepted(), id.stamp()));
+        }
+        return found;
+    }
+
+    final NavigableSet<StampId> stampsAbove(String bucket, long stamp) {
+        return tables().byStamp
+                .navigableKeySet()
+                .subSet(StampId.behind(bucket, stamp), false, StampId.behind(bucket, Long.MAX_VALUE), true);
     }
 
     @Override

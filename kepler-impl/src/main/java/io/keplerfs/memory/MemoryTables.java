@@ -23,6 +23,8 @@ import java.util.UUID;
  */
 final class MemoryTables {
     final NavigableMap<RegisterKey, RegisterRow> registers = new TreeMap<>();
+    final NavigableMap<RegisterKey, Long> stamps = new TreeMap<>();
+    final NavigableMap<StampId, RegisterKey> byStamp = new TreeMap<>();
     final NavigableMap<ChunkId, StoredBytes> chunks = new TreeMap<>();
     final ReferenceIndex references = new ReferenceIndex();
     final QueueIndex queue = new QueueIndex();
@@ -68,6 +70,23 @@ final class MemoryTables {
         public int compareTo(IdAt<K> other) {
             int byTime = Long.compare(millis, other.millis);
             return byTime != 0 ? byTime : id.compareTo(other.id);
+        }
+    }
+
+    /** Sorts the registers of a bucket by their stamps. */
+    record StampId(long stamp, RegisterKey key) implements Comparable<StampId> {
+        private static final Comparator<StampId> ORDER = Comparator.comparing((StampId id) -> id.key.bucket())
+                .thenComparingLong(StampId::stamp)
+                .thenComparing(StampId::key);
+
+        /** Above every register of the bucket with this stamp. */
+        static StampId behind(String bucket, long stamp) {
+            return new StampId(stamp, new RegisterKey(bucket, Integer.MAX_VALUE, ""));
+        }
+
+        @Override
+        public int compareTo(StampId other) {
+            return ORDER.compare(this, other);
         }
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.memory;
 
 import io.keplerfs.memory.MemoryTables.PendingWriteId;
 import io.keplerfs.memory.MemoryTables.ReferenceId;
+import io.keplerfs.memory.MemoryTables.StampId;
 import io.keplerfs.memory.MemoryTables.StoredBytes;
 import io.keplerfs.memory.MemoryTables.TaskId;
 import io.keplerfs.spi.DigestCell;
@@ -13,6 +14,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Reference.State;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
@@ -21,6 +23,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -61,11 +64,28 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
 
     @Override
     public void putRegister(RegisterRow row) {
-        put(tables().registers, row.key(), row);
+        RegisterKey key = row.key();
+        if (!row.accepted().equals(register(key).accepted())) {
+            NavigableSet<StampId> stamps = stampsAbove(key.bucket(), 0);
+            long highest = stamps.isEmpty() ? 0 : stamps.last().stamp();
+            restamp(key, Math.max(highest + 1, StampedRegister.stampAt(nowMillis)));
+        }
+        put(tables().registers, key, row);
+    }
+
+    @Override
+    public void restamp(RegisterKey key, long stamp) {
+        remove(tables().byStamp, new StampId(stampOf(key), key));
+        remove(tables().stamps, key);
+        if (stamp > 0) {
+            put(tables().byStamp, new StampId(stamp, key), key);
+            put(tables().stamps, key, stamp);
+        }
     }
 
     @Override
     public void removeRegister(RegisterKey key) {
+        restamp(key, 0);
         remove(tables().registers, key);
     }
 
@@ -93,7 +113,7 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
 
     @Override
     public void setAsideRegister(RegisterKey key) {
-        remove(tables().registers, key);
+        removeRegister(key);
     }
 
     @Override

@@ -153,7 +153,8 @@ public final class NodeParts {
         ReplacedVersionCleanup replacedVersions = new ReplacedVersionCleanup(rpc, views, queue);
         new AcceptorServer(rpc, store, views, replacedVersions).start();
         Registers registers = new Registers(loop, rpc, environment.clock(), views);
-        TombstoneRemovalRpc tombstones = new TombstoneRemovalRpc(loop, rpc, store, views, views);
+        TombstoneRemovalRpc tombstones = new TombstoneRemovalRpc(
+                loop, rpc, store, views, views, environment.limits().cursorLife());
         tombstones.start();
         tombstoneSweep = new TombstoneSweep(loop, store, views, tombstones);
         RegisterTransfer registerTransfer = new RegisterTransfer(loop, rpc, store, views);

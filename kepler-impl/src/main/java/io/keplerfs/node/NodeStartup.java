@@ -18,6 +18,7 @@ import io.keplerfs.listen.CallbackExecutor;
 import io.keplerfs.listen.Listeners;
 import io.keplerfs.loop.ClusterTime;
 import io.keplerfs.monitor.ClusterMonitor;
+import io.keplerfs.register.ChangeCursor;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
@@ -299,7 +300,8 @@ final class NodeStartup {
                         "too many listings run on this node, or other nodes are too slow"),
                 retention.upload(),
                 options.conflictRetention(),
-                TombstoneSweep.AGE);
+                TombstoneSweep.AGE,
+                ChangeCursor.LIFE);
     }
 
     private int startGateway(

@@ -2,11 +2,13 @@ package io.keplerfs.register;
 
 import io.keplerfs.register.RegisterAnswer.Behind;
 import io.keplerfs.register.RegisterAnswer.Stale;
+import io.keplerfs.register.RegisterAnswer.Stamped;
 import io.keplerfs.register.RegisterAnswer.Unfit;
 import io.keplerfs.register.RegisterRequest.Accept;
 import io.keplerfs.register.RegisterRequest.ListKeys;
 import io.keplerfs.register.RegisterRequest.Prepare;
 import io.keplerfs.register.RegisterRequest.Query;
+import io.keplerfs.register.RegisterRequest.StampedAfter;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.Message;
@@ -38,7 +40,8 @@ public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, Repl
 
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
-        for (MessageKind kind : List.of(MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST)) {
+        for (MessageKind kind : List.of(
+                MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST, MessageKind.STAMPED)) {
             rpc.answer(kind, (from, head, body) -> handle(from, kind, head));
         }
     }
@@ -67,6 +70,11 @@ public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, Repl
         } else if (request instanceof Query query) {
             RegisterKey key = query.key();
             return look(request, key.bucket(), tables -> Acceptor.query(tables.register(key), query.withValue()));
+        } else if (request instanceof StampedAfter asked) {
+            return look(
+                    request,
+                    asked.bucket(),
+                    tables -> new Stamped(tables.stampedAfter(asked.bucket(), asked.stamp(), ChangeBatch.SIZE)));
         }
         ListKeys page = (ListKeys) request;
         return look(request, page.bucket(), snapshot -> LocalListing.page(snapshot, page));

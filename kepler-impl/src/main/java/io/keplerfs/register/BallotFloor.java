@@ -16,6 +16,8 @@ import java.util.TreeMap;
  * <p>The floor is stored as the promise of a register with an empty key, which no file has. So it becomes durable
  * together with the removal, and it moves to new owners with the other registers, where {@link Acceptor#merge} keeps
  * the higher one. See docs/protocol.md#tombstones-and-floors.
+ *
+ * <p>The floor also has the highest stamp of the removed tombstones. A change feed that meets it knows that it has missed one.
  */
 final class BallotFloor {
     private BallotFloor() {}
@@ -52,5 +54,11 @@ final class BallotFloor {
                 tables.putRegister(new RegisterRow(key, raised, Ballot.ZERO, floor.value(), floor.memory(), false));
             }
         });
+        for (RegisterRow row : rows) {
+            long stamp = tables.stampOf(row.key());
+            if (stamp > tables.stampOf(keyOf(row.key()))) {
+                tables.restamp(keyOf(row.key()), stamp);
+            }
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.register;
 
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
@@ -19,6 +20,7 @@ import java.util.List;
  * 6 unfit      text reason
  * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
  * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
+ * 9 stamped    list of (register, ballot accepted, long stamp)
  * </pre>
  */
 sealed interface RegisterAnswer {
@@ -41,6 +43,7 @@ sealed interface RegisterAnswer {
             case 6 -> new Unfit(in.text());
             case 7 -> new Found(in.ballot(), in.bool(), in.bool(), in.bytes());
             case 8 -> new Rows(in.bool(), in.list(Row::read));
+            case 9 -> new Stamped(in.list(row -> new StampedRegister(row.register(), row.ballot(), row.int64())));
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
         in.end();
@@ -158,6 +161,28 @@ sealed interface RegisterAnswer {
         @Override
         public void write(WireWriter out) {
             out.u8(8).bool(more).list(rows, (writer, row) -> row.write(writer));
+        }
+    }
+
+    /** Registers in the order of their stamps. */
+    record Stamped(List<StampedRegister> rows) implements RegisterAnswer {
+        static final Stamped NONE = new Stamped(List.of());
+
+        /** The owner has no other register up to this stamp. */
+        long completeUpTo() {
+            return rows.size() < ChangeBatch.SIZE
+                    ? Long.MAX_VALUE
+                    : rows.get(rows.size() - 1).stamp();
+        }
+
+        @Override
+        public void write(WireWriter out) {
+            out.u8(9)
+                    .list(
+                            rows,
+                            (to, row) -> to.register(row.key())
+                                    .ballot(row.accepted())
+                                    .int64(row.stamp()));
         }
     }
 

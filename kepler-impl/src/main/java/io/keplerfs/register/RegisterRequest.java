@@ -22,6 +22,7 @@ import java.util.List;
  * QUERY       register key, bool with value
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
  *             list of text key
+ * STAMPED     text bucket, long stamp
  * </pre>
  */
 sealed interface RegisterRequest {
@@ -54,6 +55,7 @@ sealed interface RegisterRequest {
                         in.uint(),
                         in.bool(),
                         in.list(WireReader::text));
+            case STAMPED -> new StampedAfter(stage, in.text(), in.int64());
             default -> throw new IllegalArgumentException("no register request: " + kind);
         };
         in.end();
@@ -97,6 +99,14 @@ sealed interface RegisterRequest {
         @Override
         public WireWriter fields() {
             return begin(MessageKind.QUERY).register(key).bool(withValue);
+        }
+    }
+
+    /** Asks for the next registers of a bucket above this stamp, for a change feed. */
+    record StampedAfter(long stage, String bucket, long stamp) implements RegisterRequest {
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.STAMPED).text(bucket).int64(stamp);
         }
     }
 

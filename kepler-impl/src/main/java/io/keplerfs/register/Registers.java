@@ -18,6 +18,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -244,6 +245,40 @@ public final class Registers {
         long deadline = acceptors.deadline(timeout);
         Listing.Task task = new Listing.Task(bucket, shardCount, fold, limit, withPayload, deadline);
         return onLoop(() -> new Listing(acceptors, task, after).start());
+    }
+
+    /**
+     * Finds the registers of a bucket that have changed behind a cursor.
+     *
+     * @param cursor empty from the beginning
+     */
+    public CompletableFuture<ChangeBatch> changes(
+            String bucket, int shardCount, Optional<ChangeCursor> cursor, Duration timeout) {
+        long deadline = acceptors.deadline(timeout);
+        return onLoop(() -> new ChangeScan(acceptors, bucket, shardCount, cursor, deadline).start());
+    }
+
+    /**
+     * Reads a register of which one owner has accepted this ballot. If the majority does not have that write, the current value is
+     * written again above it. So the write has happened and is in the result, or it can never happen.
+     */
+    public CompletableFuture<RegisterValue> readSettled(RegisterKey key, Ballot seen, Duration timeout) {
+        return loop.onLoop(read(key, timeout)).thenCompose(found -> {
+            if (found.ballot().compareTo(seen) >= 0) {
+                return completedFuture(found.value());
+            }
+            clock.observe(seen.time());
+            Task task = new Task(
+                    key,
+                    VersionId.NONE,
+                    true,
+                    KEEP,
+                    false,
+                    true,
+                    BallotWindow.from(seen.time() + 1),
+                    acceptors.deadline(timeout));
+            return propose(task).start().thenCompose(ChangeResult::requireDone).thenApply(ChangeResult.Done::value);
+        });
     }
 
     private RegisterWrite propose(Task task) {

@@ -10,6 +10,7 @@ import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.wire.MalformedMessageException;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *       promise for the key and no value was ever accepted.
  *   <li>A member that is no owner agrees and removes the row that an earlier ownership may have left.
  *   <li>Every node refuses while a fast write of the key waits there. An owner refuses if it remembers a fencing token
- *       of the key.
+ *       of the key, or if a change feed may still ask for the tombstone.
  * </ul>
  *
  * <p>Each member also says whether it has anything of the last shard in the request. One that has nothing would agree to all
@@ -60,6 +61,7 @@ public record TombstoneRemovalRpc(
         Store store,
         OwnerLookup ownerLookup,
         OwnershipStageGate gate,
+        Duration cursorLife,
         PlantedRegisterBug plantedBug) {
     /** Most tombstones in one request. Puts wait for its transaction, which takes a few milliseconds. */
     public static final int MAX_BATCH = 128;
@@ -84,13 +86,19 @@ public record TombstoneRemovalRpc(
         }
     }
 
-    public TombstoneRemovalRpc(Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate) {
-        this(loop, rpc, store, ownerLookup, gate, PlantedRegisterBug.NONE);
+    public TombstoneRemovalRpc(
+            Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate, Duration cursorLife) {
+        this(loop, rpc, store, ownerLookup, gate, cursorLife, PlantedRegisterBug.NONE);
     }
 
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
         rpc.answer(MessageKind.TOMBSTONES, (from, head, body) -> answer(head).thenApply(WireWriter::toMessage));
+    }
+
+    /** How long an owner keeps a tombstone for change feeds. The additional hour is far more than clocks differ. */
+    public Duration keptForFeeds() {
+        return cursorLife.plusHours(1);
     }
 
     /** Whether the row has no value and no fencing token, and was not touched since that time. */
@@ -195,7 +203,7 @@ public record TombstoneRemovalRpc(
             boolean agrees = !pending.contains(tombstone.key());
             if (agrees && ownShards.contains(shardOf(tombstone.key()))) {
                 RegisterRow row = tables.register(tombstone.key());
-                agrees = hasOrHad(tables, row, tombstone.accepted());
+                agrees = hasOrHad(tables, row, tombstone.accepted()) && isBehindAllCursors(tables.stampOf(row.key()));
                 if (remove && agrees && !isUntouched(row)) {
                     removable.add(row);
                 }
@@ -223,6 +231,11 @@ public record TombstoneRemovalRpc(
         return isUntouched(row)
                 ? tombstone.isZero() || BallotFloor.of(tables, row.key()).compareTo(tombstone) > 0
                 : !row.live() && row.accepted().equals(tombstone) && isUnfenced(row);
+    }
+
+    private boolean isBehindAllCursors(long stamp) {
+        long oldest = loop.time().millis() - keptForFeeds().toMillis();
+        return stamp == 0 || stamp <= StampedRegister.stampAt(oldest);
     }
 
     private static boolean isUntouched(RegisterRow row) {

@@ -5,6 +5,7 @@
  * <pre>
  * proposer (any node):   Registers → RegisterWrite, RegisterRead, Listing → AcceptorClient → owners
  *                          HybridClock (makes ballots), PromiseCache (saves a round trip), Round (counts answers)
+ *                          ChangeScan → ChangeBatch, ChangeCursor (what has changed in a bucket)
  * owner:                 AcceptorServer → Acceptor (rules) → Store
  *                          OwnershipStageGate (refuses old stages), BallotFloor, WriteHistory, LocalListing
  *                          DamagedRegisters (replaces damaged rows) → Registers

@@ -2,6 +2,7 @@ package io.keplerfs.repair;
 
 import static io.keplerfs.register.TombstoneRemovalRpc.shardOf;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.spi.RegisterKey;
@@ -21,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes tombstones older than a day from all owners, in batches. Confined to the loop.
+ * Removes old tombstones from all owners, in batches. Confined to the loop.
  *
  * <p>Each node scans its own tombstones. The first owner of a shard removes them, and the other owners what it leaves. A scan
  * ends when ownership moves.
  *
- * <p>Within the day a client may retry a write of unknown outcome under the same id. After it, the owners forget such writes together
- * with the tombstone.
+ * <p>Within a day a client may retry a write of unknown outcome under the same id. The owners forget such writes together with the
+ * tombstone. Change feeds need it for a week.
  */
 public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemovalRpc tombstones) {
     /** Time in which a write may be retried under the same id. */
@@ -46,10 +47,14 @@ public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemov
         scanAfter(Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis())));
     }
 
+    private Duration age() {
+        return Comparators.max(AGE, tombstones.keptForFeeds());
+    }
+
     private void scanAfter(Duration delay) {
         loop.elapsed(delay).thenCompose(due -> scan()).thenAccept(removed -> {
             if (removed > 0) {
-                log.info("removed {} tombstones older than {} hours", removed, AGE.toHours());
+                log.info("removed {} tombstones older than {} hours", removed, age().toHours());
             }
             scanAfter(PERIOD);
         });
@@ -64,7 +69,7 @@ public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemov
 
     private final class Scan {
 
-        private final long untilMillis = loop.time().millis() - AGE.toMillis();
+        private final long untilMillis = loop.time().millis() - age().toMillis();
         private final long stage = views.ownership().map(Ownership::stage).orElse(0L);
         /** The shard at which the last batch ended, with the members that have anything of it. */
         private Map<RegisterKey, List<NodeId>> concerned = Map.of();

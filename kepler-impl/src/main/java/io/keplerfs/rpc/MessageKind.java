@@ -14,6 +14,8 @@ public enum MessageKind {
     LIST(4),
     /** Register: may these tombstones be removed, or remove them. */
     TOMBSTONES(5),
+    /** Register: which registers of a bucket have you stamped since then. */
+    STAMPED(46),
     /** View: here is mine, return yours. */
     VIEW_OFFER(11),
     /** View: page of registers for a new owner. */

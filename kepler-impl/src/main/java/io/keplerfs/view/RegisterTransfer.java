@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * pull:    u8 kind | long stage | bool has cursor | [ register cursor ]
- * answer:  bool in another stage | if not: list of rows | bool more | [ register cursor ]
+ * answer:  bool in another stage | if not: list of rows | bool more | [ register cursor ] | list of long stamp
  * row:     register | ballot promised | ballot accepted | bytes value | bytes memory
  * </pre>
  */
@@ -73,6 +73,9 @@ public final class RegisterTransfer {
     private final Map<NodeId, RegisterKey> cursors = new HashMap<>();
     /** When the last page came or went. */
     private volatile long lastPageNanos;
+
+    /** @param stamps of the rows, so that a change feed does not take them for new ones. Earlier releases send none */
+    private record Pulled(ShardPage page, List<Long> stamps) {}
 
     public RegisterTransfer(Loop loop, Rpc rpc, Store store, Views views) {
 
@@ -212,32 +215,39 @@ public final class RegisterTransfer {
         });
     }
 
-    private void take(NodeId old, long forStage, ShardPage page) {
+    private void take(NodeId old, long forStage, Pulled pulled) {
+        ShardPage page = pulled.page();
         lastPageNanos = loop.nanoTime();
         // A late page must not bring back a file that was deleted and forgotten since.
-        loop.when(store.write(tables -> views.isIn(forStage, tables) && merge(tables, page)), (done, failure) -> {
-            if (forStage != stage) {
-                return;
-            }
-            if (!Boolean.TRUE.equals(done)) {
-                pulling.remove(old);
-            } else if (page.next().isPresent()) {
-                cursors.put(old, page.next().get());
-                pull(old, forStage);
-            } else {
-                merged.add(old);
-                advance();
-            }
-        });
+        loop.when(
+                store.write(tables -> views.isIn(forStage, tables) && merge(tables, page.rows(), pulled.stamps())),
+                (done, failure) -> {
+                    if (forStage != stage) {
+                        return;
+                    }
+                    if (!Boolean.TRUE.equals(done)) {
+                        pulling.remove(old);
+                    } else if (page.next().isPresent()) {
+                        cursors.put(old, page.next().get());
+                        pull(old, forStage);
+                    } else {
+                        merged.add(old);
+                        advance();
+                    }
+                });
     }
 
     @SuppressWarnings("ReferenceEquality") // the row itself comes back when there is nothing to learn
-    private static boolean merge(Store.Transaction tables, ShardPage page) {
-        for (RegisterRow theirs : page.rows()) {
-            RegisterRow mine = tables.register(theirs.key());
-            RegisterRow merged = Acceptor.merge(mine, theirs);
+    private static boolean merge(Store.Transaction tables, List<RegisterRow> rows, List<Long> stamps) {
+        for (int i = 0; i < rows.size(); i++) {
+            RegisterRow mine = tables.register(rows.get(i).key());
+            RegisterRow merged = Acceptor.merge(mine, rows.get(i));
             if (merged != mine) {
+                long stamp = tables.stampOf(mine.key());
                 tables.putRegister(merged);
+                if (i < stamps.size()) {
+                    tables.restamp(mine.key(), Math.max(stamp, stamps.get(i)));
+                }
             }
         }
         return true;
@@ -278,13 +288,16 @@ public final class RegisterTransfer {
                 partition -> views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
                         || (before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition)));
         WireWriter out = new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow);
-        return out.optional(page.next(), WireWriter::register);
+        return out.optional(page.next(), WireWriter::register)
+                .list(page.rows(), (to, row) -> to.int64(tables.stampOf(row.key())));
     }
 
-    private static Optional<ShardPage> readPage(WireReader in) {
-        return in.bool()
-                ? Optional.empty()
-                : Optional.of(new ShardPage(in.list(RegisterTransfer::readRow), in.optional(WireReader::register)));
+    private static Optional<Pulled> readPage(WireReader in) {
+        if (in.bool()) {
+            return Optional.empty();
+        }
+        ShardPage page = new ShardPage(in.list(RegisterTransfer::readRow), in.optional(WireReader::register));
+        return Optional.of(new Pulled(page, in.remaining() > 0 ? in.list(WireReader::int64) : List.of()));
     }
 
     static void writeRow(WireWriter out, RegisterRow row) {

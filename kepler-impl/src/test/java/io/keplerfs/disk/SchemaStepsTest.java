@@ -115,6 +115,8 @@ class SchemaStepsTest {
                 assertThat(keys(done(store.read(tables -> tables.registersAfter(null, 100)))))
                         .hasSize(8);
                 assertThat(done(store.write(SchemaStepsTest::countedRegisters))).isEqualTo(8);
+                List<?> stamped = done(store.read(tables -> tables.stampedAfter("photos", 0, 100)));
+                assertThat(stamped).hasSize(8);
             }
         }
     }

@@ -137,7 +137,8 @@ class HugeFileTest {
                 small.listings(),
                 small.longestUpload(),
                 small.conflictRetention(),
-                small.tombstoneRetention());
+                small.tombstoneRetention(),
+                small.cursorLife());
         // The trace of millions of messages would be most of the heap.
         NodeContext.Workers forgetful = new NodeContext.Workers(
                 task -> {

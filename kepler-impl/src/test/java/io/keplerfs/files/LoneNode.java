@@ -48,7 +48,8 @@ final class LoneNode {
                         new AsyncSemaphore(2, "too many listings"),
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
-                        VirtualCluster.DAY),
+                        VirtualCluster.DAY,
+                        VirtualCluster.WEEK),
                 new ApplicationCalls("lone"));
         return new FileServices(node, clock.join(), event -> {});
     }

@@ -10,6 +10,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -60,7 +61,10 @@ class TombstoneSweepTest {
                 .filter(node -> owners.contains(node.id()))
                 .forEach(owner -> write(
                         owner,
-                        tables -> IntStream.range(0, TOMBSTONES).forEach(i -> tables.putRegister(row(key(i), false)))));
+                        tables -> IntStream.range(0, TOMBSTONES).forEach(i -> {
+                            tables.putRegister(row(key(i), false));
+                            tables.restamp(key(i), StampedRegister.stampAt(ballot.millis()));
+                        })));
         List<CompletableFuture<Long>> scans = cluster.nodes.stream()
                 .filter(VirtualNode::isUp)
                 .map(node -> new TombstoneSweep(node.process, node.store(), node.views, node.tombstones).scan())

@@ -45,6 +45,8 @@ final class VirtualCluster {
     static final Duration HOUR = Duration.ofMinutes(1);
 
     static final Duration DAY = Duration.ofMinutes(10);
+    static final Duration WEEK = DAY.multipliedBy(7);
+
     static final RetentionTimes AGES = new RetentionTimes(
             Duration.ofSeconds(5),
             HOUR,

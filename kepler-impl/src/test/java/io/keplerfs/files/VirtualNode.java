@@ -129,7 +129,7 @@ final class VirtualNode {
                 () -> views.ownership().map(Ownership::allMembers).orElse(Set.of()));
         ReplacedVersionCleanup replaced = new ReplacedVersionCleanup(rpc, views, queue);
         new AcceptorServer(rpc, store, views, replaced).start();
-        tombstones = new TombstoneRemovalRpc(process, rpc, store, views, views);
+        tombstones = new TombstoneRemovalRpc(process, rpc, store, views, views, VirtualCluster.WEEK);
         tombstones.start();
         RegisterTransfer sync = new RegisterTransfer(process, rpc, store, views);
         Bandwidth bandwidth = new Bandwidth(process, 1 << 30);
@@ -167,7 +167,8 @@ final class VirtualNode {
                                     ? Duration.ofDays(10_000)
                                     : world.ages().upload(),
                             Duration.ofDays(7),
-                            VirtualCluster.DAY),
+                            VirtualCluster.DAY,
+                            VirtualCluster.WEEK),
                     new ApplicationCalls(info.label()));
             antiEntropy = PlantedRepair.antiEntropy(repair, registers, planted);
             cluster = new EmbeddedCluster(

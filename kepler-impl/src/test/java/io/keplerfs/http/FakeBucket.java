@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
@@ -205,6 +206,11 @@ final class FakeBucket implements Bucket {
     @Override
     public PartUploads partUploads() {
         throw new UnsupportedOperationException("parts are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+        throw new UnsupportedOperationException("tests of the change feed use real nodes");
     }
 
     @Override

@@ -49,7 +49,9 @@ class LayersTest {
             "lock",
             List.of("values"),
             "nio",
-            List.of("values"));
+            List.of("values"),
+            "jdbc",
+            List.of());
 
     private static final List<String> ENTRY_POINTS = List.of("http", "client", "spring");
 
@@ -61,6 +63,7 @@ class LayersTest {
         layers.put("lock", List.of());
         layers.put("junit", List.of());
         layers.put("nio", List.of());
+        layers.put("jdbc", List.of());
         layers.put("fatal", List.of());
         layers.put("loop", List.of());
         layers.put("wire", List.of());
@@ -177,7 +180,7 @@ class LayersTest {
                 .that(resideInAnyPackage(API_PACKAGES))
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(API_PACKAGES)
-                        .or(resideInAnyPackage("java..", "javax.crypto..", "org.jspecify..")))
+                        .or(resideInAnyPackage("java..", "javax.sql..", "javax.crypto..", "org.jspecify..")))
                 .check(MAIN);
     }
 
@@ -196,6 +199,11 @@ class LayersTest {
                     "not the retries of PartSender", type -> !type.getName().equals("io.keplerfs.PartSender$Retries")))
             // Starts nodes for the tests of an application, and waits for them.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.junit..")))
+            // Each runs blocking calls for the application on a thread of its own. No node runs them.
+            .and(DescribedPredicate.describe(
+                    "not the threads of change feeds and outboxes",
+                    type -> !type.getName().equals("io.keplerfs.ChangeSubscription")
+                            && !type.getPackageName().equals("io.keplerfs.jdbc")))
             .as("classes below node");
 
     @TestFactory

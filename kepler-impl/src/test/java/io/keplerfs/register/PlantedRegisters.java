@@ -12,7 +12,8 @@ public final class PlantedRegisters {
     /** @param plantedBug name of a {@link PlantedRegisterBug} */
     public static TombstoneRemovalRpc tombstones(
             Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate, String plantedBug) {
-        return new TombstoneRemovalRpc(loop, rpc, store, ownerLookup, gate, PlantedRegisterBug.valueOf(plantedBug));
+        return new TombstoneRemovalRpc(
+                loop, rpc, store, ownerLookup, gate, Duration.ZERO, PlantedRegisterBug.valueOf(plantedBug));
     }
 
     /** @param plantedBug name of a {@link PlantedRegisterBug} */

@@ -13,6 +13,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
@@ -107,6 +108,20 @@ final class SimTransaction implements Store.Transaction {
                 .filter(row -> cursor == null || row.key().compareTo(cursor) > 0)
                 .limit(limit)
                 .toList();
+    }
+
+    /** No change feed reads these tables. */
+    @Override
+    public long stampOf(RegisterKey key) {
+        return 0;
+    }
+
+    @Override
+    public void restamp(RegisterKey key, long stamp) {}
+
+    @Override
+    public List<StampedRegister> stampedAfter(String bucket, long stamp, int limit) {
+        throw none();
     }
 
     @Override

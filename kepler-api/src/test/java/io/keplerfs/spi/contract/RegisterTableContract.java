@@ -12,11 +12,13 @@ import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -325,6 +327,49 @@ interface RegisterTableContract extends StoreUnderTest {
         List<String> shuffled = new ArrayList<>(keys);
         Collections.shuffle(shuffled, new Random(3));
         write(transaction -> shuffled.forEach(key -> transaction.putRegister(valued(key))));
+    }
+
+    private List<String> stampedAfter(long stamp, int limit) {
+        return read(snapshot -> snapshot.stampedAfter("photos", stamp, limit).stream()
+                .map(row -> row.key().key())
+                .toList());
+    }
+
+    private long stampOf(String key) {
+        return read(snapshot -> snapshot.stampOf(key(key)));
+    }
+
+    @Test
+    default void eachNewValueGetsAHigherStampAndAPromiseGetsNone() {
+        write(transaction -> List.of("c", "b", "a").forEach(key -> transaction.putRegister(valued(key))));
+        write(transaction -> transaction.putRegister(valued(new RegisterKey("other", 0, "x"))));
+        write(transaction -> transaction.putRegister(promisedOnly("p")));
+        RegisterRow b = valued("b");
+        write(transaction ->
+                transaction.putRegister(new RegisterRow(b.key(), ballot(9), b.accepted(), b.value(), new byte[0])));
+        assertThat(stampedAfter(0, 9)).containsExactly("c", "b", "a");
+        assertThat(stampedAfter(stampOf("c"), 1)).containsExactly("b");
+        assertThat(stampOf("p")).isZero();
+
+        write(transaction -> transaction.restamp(key("a"), Long.MAX_VALUE / 2));
+        write(transaction ->
+                transaction.putRegister(new RegisterRow(b.key(), ballot(9), ballot(9), b.value(), b.memory(), false)));
+        write(transaction -> transaction.removeRegister(key("c")));
+        assertThat(this.<List<StampedRegister>>read(snapshot -> snapshot.stampedAfter("photos", 0, 9)))
+                .containsExactly(
+                        new StampedRegister(key("a"), ballot(5), Long.MAX_VALUE / 2),
+                        new StampedRegister(key("b"), ballot(9), Long.MAX_VALUE / 2 + 1));
+    }
+
+    @Test
+    default void aPageOfStampsDoesNotEndBetweenEqualOnes() {
+        write(transaction -> Map.of("a", 1, "b", 2, "c", 2, "d", 3).forEach((key, stamp) -> {
+            transaction.putRegister(valued(key));
+            transaction.restamp(key(key), stamp);
+        }));
+
+        assertThat(stampedAfter(0, 2)).containsExactlyInAnyOrder("a", "b", "c");
+        assertThat(stampedAfter(3, 2)).isEmpty();
     }
 
     @Test

@@ -144,7 +144,8 @@ final class WholeNode {
                 new AsyncSemaphore(2, "too many listings"),
                 retention.upload(),
                 world.conflictsKept(),
-                TombstoneSweep.AGE);
+                TombstoneSweep.AGE,
+                Duration.ofHours(12));
         Listeners listeners = new Listeners(task -> {
             throw new IllegalStateException("simulated nodes have no event listeners");
         });

@@ -1,0 +1,149 @@
+package io.keplerfs;
+
+import io.keplerfs.values.VersionId;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+
+/** Asks a bucket for its changes and passes them to one subscriber, on a thread of its own. Thread-safe. */
+final class ChangeSubscription implements Flow.Subscription {
+    /** The pause after a change. It doubles while nothing changes. */
+    private static final Duration SHORTEST_PAUSE = Duration.ofMillis(25);
+
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+
+    /** Each owner of a file reports its change. This many keys are remembered, to pass it on once. */
+    private static final int REMEMBERED_KEYS = 10_000;
+
+    private static final System.Logger log = System.getLogger(ChangeSubscription.class.getName());
+
+    private final Bucket bucket;
+    private final Flow.Subscriber<? super Change> subscriber;
+
+    /** Confined to the thread. The least recently changed key is the first. */
+    private final Map<String, VersionId> delivered = new LinkedHashMap<>();
+
+    // Guarded by this.
+    private long demand;
+    private boolean cancelled;
+    private Optional<Long> invalidRequest = Optional.empty();
+
+    private ChangeSubscription(Bucket bucket, Flow.Subscriber<? super Change> subscriber) {
+        this.bucket = bucket;
+        this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
+    }
+
+    static void start(Bucket bucket, Optional<String> cursor, Flow.Subscriber<? super Change> subscriber) {
+        ChangeSubscription subscription = new ChangeSubscription(bucket, subscriber);
+        subscriber.onSubscribe(subscription);
+        Thread thread = new Thread(() -> subscription.run(cursor), "kepler-changes-" + bucket.name());
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Override
+    public synchronized void request(long count) {
+        if (count <= 0) {
+            invalidRequest = Optional.of(count);
+        } else {
+            demand = Math.min(demand, Long.MAX_VALUE - count) + count;
+        }
+        notifyAll();
+    }
+
+    @Override
+    public synchronized void cancel() {
+        cancelled = true;
+        notifyAll();
+    }
+
+    /** Flow forbids a subscriber to throw. One that does gets its exception back, so that the end is not silent. */
+    private void run(Optional<String> cursor) {
+        try {
+            follow(cursor);
+        } catch (KeplerException | InterruptedException | RuntimeException | Error failure) {
+            if (!isCancelled()) {
+                subscriber.onError(failure);
+            }
+        }
+    }
+
+    private void follow(Optional<String> start) throws KeplerException, InterruptedException {
+        Optional<String> cursor = start;
+        Duration pause = SHORTEST_PAUSE;
+        while (awaitDemand()) {
+            ChangePage page = nextPage(cursor);
+            for (Change change : page.changes()) {
+                if (isNew(change) && takeDemand()) {
+                    subscriber.onNext(change);
+                }
+            }
+            cursor = Optional.of(page.cursor());
+            pause = page.changes().isEmpty() ? longer(pause) : SHORTEST_PAUSE;
+            pause(page.more() ? Duration.ZERO : pause);
+        }
+    }
+
+    private static Duration longer(Duration pause) {
+        return Duration.ofMillis(Math.min(2 * pause.toMillis(), LONGEST_PAUSE.toMillis()));
+    }
+
+    /** Asks until the cluster answers. */
+    private ChangePage nextPage(Optional<String> cursor) throws KeplerException, InterruptedException {
+        for (boolean first = true; ; first = false) {
+            try {
+                return bucket.changePage(cursor);
+            } catch (UnavailableException outage) {
+                if (outage.isClosed() || isCancelled() || Thread.currentThread().isInterrupted()) {
+                    throw outage;
+                } else if (first) {
+                    log.log(Level.WARNING, "the change feed of " + bucket.name() + " waits: " + outage.getMessage());
+                }
+                pause(outage.retryAfter());
+            }
+        }
+    }
+
+    private boolean isNew(Change change) {
+        VersionId last = delivered.remove(change.key());
+        delivered.put(change.key(), change.version());
+        if (delivered.size() > REMEMBERED_KEYS) {
+            delivered.remove(delivered.keySet().iterator().next());
+        }
+        return !change.version().equals(last);
+    }
+
+    /** Returns false if the subscriber has cancelled. */
+    private synchronized boolean awaitDemand() throws InterruptedException {
+        while (demand == 0 && !cancelled && invalidRequest.isEmpty()) {
+            wait();
+        }
+        if (invalidRequest.isPresent()) {
+            throw new IllegalArgumentException("the subscriber has requested " + invalidRequest.get()
+                    + " changes. Rule 3.9 of Reactive Streams allows only positive numbers");
+        }
+        return !cancelled;
+    }
+
+    private synchronized boolean takeDemand() throws InterruptedException {
+        boolean wanted = awaitDemand();
+        demand -= wanted ? 1 : 0;
+        return wanted;
+    }
+
+    /** A request or a cancellation ends the pause early. */
+    private synchronized void pause(Duration time) throws InterruptedException {
+        if (!cancelled) {
+            TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
+        }
+    }
+
+    private synchronized boolean isCancelled() {
+        return cancelled;
+    }
+}

@@ -1,0 +1,142 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.UUID;
+import javax.sql.DataSource;
+
+/**
+ * Writes a file exactly if a transaction of the application's database commits. Thread-safe.
+ *
+ * <pre>{@code
+ * try (Connection connection = database.getConnection()) {
+ *     connection.setAutoCommit(false);
+ *     insertInvoice(connection, 42);
+ *     outbox.put(connection, invoices, "42.pdf", content);
+ *     connection.commit(); // the file appears a moment later, even if this process dies now
+ * }
+ * }</pre>
+ *
+ * <p>A put stores the content as an unfinished {@link PartUpload}, and notes it in the table {@code kepler_outbox}, within the
+ * transaction. A thread of the outbox completes the uploads of committed rows. Start one outbox in each instance of the application.
+ * Each also completes what the others have left. See docs/outbox.md.
+ */
+public final class KeplerOutbox implements AutoCloseable {
+    private final String writer = UUID.randomUUID().toString();
+    private final OutboxTable table;
+    private final OutboxRelay relay;
+
+    private KeplerOutbox(OutboxTable table, KeplerCluster cluster) {
+        this.table = table;
+        this.relay = new OutboxRelay(table, cluster, writer);
+    }
+
+    /**
+     * Creates the table {@code kepler_outbox}, unless it exists. Several instances may call this at once. docs/outbox.md has the
+     * statement for migration tools.
+     */
+    public static void createTable(DataSource database) throws SQLException {
+        new OutboxTable(database).create();
+    }
+
+    /**
+     * Starts to complete the uploads of committed transactions. It does not wait for the cluster.
+     *
+     * @param database lends the outbox a connection for one short statement at a time
+     * @throws SQLException if the table {@code kepler_outbox} cannot be read
+     */
+    public static KeplerOutbox start(DataSource database, KeplerCluster cluster) throws SQLException {
+        OutboxTable table = new OutboxTable(database);
+        table.check();
+        KeplerOutbox outbox = new KeplerOutbox(table, Objects.requireNonNull(cluster, "cluster"));
+        outbox.relay.start();
+        return outbox;
+    }
+
+    /** As {@link #put(Connection, Bucket, String, InputStream, PutOptions)}, with {@link PutOptions#defaults()}. */
+    public void put(Connection transaction, Bucket bucket, String key, InputStream content)
+            throws IOException, SQLException {
+        put(transaction, bucket, key, content, PutOptions.defaults());
+    }
+
+    /**
+     * Stores the content now, and makes it the file when the transaction has committed. The stream is read to its end and not closed.
+     * If the call fails, roll the transaction back.
+     *
+     * <p>Puts of one key take effect in the order of their calls, if each transaction has ended before the next call. To be sure of
+     * that, change or lock your own row first.
+     *
+     * @param transaction a connection to the database of this outbox, without auto-commit
+     * @param bucket a bucket of the cluster of this outbox
+     * @param options content type, metadata, timeout and progress
+     * @throws InvalidRequestException with auto-commit, and for a condition or fencing token, which could refuse the file after the
+     *     commit
+     */
+    public void put(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options)
+            throws IOException, SQLException {
+        Objects.requireNonNull(content, "content");
+        check(transaction, options);
+        PartUpload upload = bucket.beginParts(key, options);
+        try {
+            upload.put(1, content, options);
+        } catch (IOException | RuntimeException failure) {
+            abort(upload, failure);
+            throw failure;
+        }
+        OutboxTable.insert(transaction, bucket.name(), key, upload.id(), writer);
+        relay.expectCommit();
+    }
+
+    private void check(Connection transaction, PutOptions options) throws InvalidRequestException, SQLException {
+        if (relay.isStopped()) {
+            throw new IllegalStateException("the outbox is closed");
+        } else if (transaction.getAutoCommit()) {
+            throw new InvalidRequestException(
+                    "the connection has auto-commit on, so there is no transaction to join."
+                            + " Call setAutoCommit(false), or in Spring use DataSourceUtils.getConnection within @Transactional");
+        } else if (options.ifMatch().isPresent()
+                || options.onlyIfAbsent()
+                || options.fencingToken().isPresent()) {
+            throw new InvalidRequestException(
+                    "a put of an outbox cannot have a condition or a fencing token, because it"
+                            + " would be checked after the commit. Let the database decide, for example with a unique key");
+        }
+    }
+
+    private static void abort(PartUpload upload, Exception reason) {
+        try {
+            upload.abort();
+        } catch (KeplerException expiresLater) {
+            reason.addSuppressed(expiresLater);
+        }
+    }
+
+    /**
+     * Waits until the files of all committed transactions have appeared. Call it after a commit to read the file at once.
+     *
+     * @throws KeplerException if an upload could not be completed. The others were tried, and the outbox tries this one again
+     */
+    public void flush() throws KeplerException, SQLException, InterruptedException {
+        relay.flush();
+    }
+
+    /** Counts the committed puts of all instances whose files have not appeared yet. Raise an alarm if it stays above 0. */
+    public long pending() throws SQLException {
+        return table.count();
+    }
+
+    /** Stops the thread, and waits up to 5 s for it. Other instances, or the next start, complete what is left. */
+    @Override
+    public void close() {
+        relay.stop();
+    }
+}

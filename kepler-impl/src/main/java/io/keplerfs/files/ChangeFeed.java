@@ -1,0 +1,80 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.ChangeBatch;
+import io.keplerfs.register.ChangeCursor;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.StampedRegister;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Makes the pages of a bucket's change feed. The owners tell which keys have changed. A linearizable read of each key tells its
+ * version, so versions come in order, and a write that came to nothing never shows. Thread-safe.
+ */
+record ChangeFeed(NodeContext node, BucketCatalog buckets, Lister lister) {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    CompletableFuture<ChangePage> page(String bucket, Optional<String> text) throws InvalidRequestException {
+        Optional<ChangeCursor> cursor =
+                text.isPresent() ? Optional.of(ChangeCursor.parse(bucket, text.get())) : Optional.empty();
+        return buckets.require(bucket, TIMEOUT)
+                .thenCompose(record -> node.registers().changes(bucket, record.shards(), cursor, TIMEOUT))
+                .thenCompose(batch -> {
+                    Optional<String> problem = cursor.flatMap(given -> whyUnusable(given, batch));
+                    if (problem.isPresent()) {
+                        return failedFuture(new PreconditionFailedException("the change feed of " + bucket
+                                + " cannot go on: " + problem.get() + ". Begin again without a cursor"));
+                    }
+                    return batch.changed().isEmpty() ? read(bucket, batch) : lister.inTurn(() -> read(bucket, batch));
+                });
+    }
+
+    private Optional<String> whyUnusable(ChangeCursor cursor, ChangeBatch batch) {
+        Duration life = node.limits().cursorLife();
+        if (!node.views().ownersOf(BucketRecord.registerOf("")).cluster().equals(cursor.cluster())) {
+            return Optional.of("the cursor is of another cluster");
+        }
+        boolean isOld = cursor.complete() < StampedRegister.stampAt(node.nowMillis() - life.toMillis());
+        return isOld && batch.missesTombstones()
+                ? Optional.of("the cursor is more than a week old, and the cluster has forgotten deletes since")
+                : Optional.empty();
+    }
+
+    private CompletableFuture<ChangePage> read(String bucket, ChangeBatch batch) {
+        Map<RegisterKey, RegisterValue> values = new ConcurrentHashMap<>();
+        return Futures.all(
+                        batch.changed().entrySet(),
+                        seen -> node.registers()
+                                .readSettled(seen.getKey(), seen.getValue(), TIMEOUT)
+                                .thenAccept(value -> values.put(seen.getKey(), value.withPayload(new byte[0]))))
+                .thenApply(all -> page(bucket, batch, values));
+    }
+
+    private static ChangePage page(String bucket, ChangeBatch batch, Map<RegisterKey, RegisterValue> values) {
+        List<Change> changes = new ArrayList<>();
+        for (RegisterKey key : batch.changed().keySet()) {
+            RegisterValue value = Objects.requireNonNull(values.get(key));
+            batch.pass(key);
+            if (!value.isNone()) {
+                changes.add(new Change(
+                        key.key(), value.id(), value.absent(), batch.cursor().toText(bucket)));
+            }
+        }
+        return new ChangePage(changes, batch.cursor().toText(bucket), batch.hasMore());
+    }
+}

@@ -1,0 +1,120 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Mirrors a bucket through its feed, while messages get lost and nodes crash and join. The subscriber changes its node for each
+ * page, and often stops within one. Each key has one writer, whose next write waits for the last. So the order of versions is known.
+ */
+@Tag("long")
+class ChangeFeedSeedsTest {
+    private static final int KEYS = 30;
+
+    private final VirtualCluster cluster = new VirtualCluster(3);
+    private final Map<VersionId, Integer> numbers = new HashMap<>();
+    private final Map<String, CompletableFuture<?>> writing = new HashMap<>();
+    private final Map<String, Change> mirror = new HashMap<>();
+    private Optional<String> cursor = Optional.empty();
+    private Random random;
+
+    static IntStream seeds() {
+        return IntStream.range(0, Integer.getInteger("seeds.times", 1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void theMirrorNeverGoesBackAndEndsAsTheBucketIs(int seed) {
+        random = new Random(seed);
+        for (int round = 0; round < 4; round++) {
+            VirtualNode victim = cluster.nodes.get(random.nextInt(cluster.nodes.size()));
+            cluster.network.weather(new Weather(0.03, 0.03, 20, 0));
+            work(60);
+            victim.crash();
+            work(60);
+            victim.restart();
+            cluster.network.weather(Weather.FINE);
+            cluster.until(() -> victim.cluster != null);
+            cluster.pass(Duration.ofSeconds(random.nextInt(100)));
+            cluster.join();
+        }
+        cluster.pass(Duration.ofMinutes(1));
+        Map<String, VersionId> files = new HashMap<>();
+        for (int key = 0; key < KEYS; key++) {
+            cluster.await(anyBucket().findAsync("key-" + key)).ifPresent(file -> files.put(file.key(), file.version()));
+        }
+        ChangePage page;
+        do {
+            page = cluster.await(anyBucket().changePageAsync(cursor));
+            take(page, page.changes().size());
+        } while (page.more());
+
+        Map<String, VersionId> mirrored = new HashMap<>();
+        mirror.values().stream()
+                .filter(change -> !change.deleted())
+                .forEach(change -> mirrored.put(change.key(), change.version()));
+        assertThat(mirrored).isNotEmpty().isEqualTo(files);
+    }
+
+    private Bucket anyBucket() {
+        List<VirtualNode> up = cluster.nodes.stream().filter(VirtualNode::isUp).toList();
+        return up.get(random.nextInt(up.size())).bucket();
+    }
+
+    private void work(int steps) {
+        for (int step = 0; step < steps; step++) {
+            write("key-" + random.nextInt(KEYS));
+            cluster.pass(Duration.ofMillis(random.nextInt(20)));
+            if (random.nextInt(8) == 0) {
+                cluster.await(anyBucket()
+                                .changePageAsync(cursor)
+                                .handle((page, unavailable) -> Optional.ofNullable(page)))
+                        .ifPresent(
+                                page -> take(page, random.nextInt(page.changes().size() + 1)));
+            }
+        }
+    }
+
+    /** A write of unknown outcome may appear at any time. So it has no place in the order. */
+    private void write(String key) {
+        if (writing.containsKey(key) && !writing.get(key).isDone()) {
+            return;
+        }
+        VersionId id = VersionId.notBefore(cluster.node(1).process.time().millis(), random.nextLong());
+        CompletableFuture<?> write = random.nextInt(4) == 0
+                ? anyBucket().deleteAsync(key, DeleteOptions.defaults().withVersion(id))
+                : anyBucket().putAsync(key, new byte[1], PutOptions.defaults().withVersion(id));
+        writing.put(key, write.thenRun(() -> numbers.put(id, numbers.size())));
+    }
+
+    private void take(ChangePage page, int count) {
+        for (Change change : page.changes().subList(0, count)) {
+            Change last = mirror.put(change.key(), change);
+            if (last != null && numbers.containsKey(last.version()) && numbers.containsKey(change.version())) {
+                assertThat(numbers.get(change.version())).isGreaterThanOrEqualTo(numbers.get(last.version()));
+            }
+            cursor = Optional.of(change.cursor());
+        }
+        if (count == page.changes().size()) {
+            cursor = Optional.of(page.cursor());
+        }
+    }
+}

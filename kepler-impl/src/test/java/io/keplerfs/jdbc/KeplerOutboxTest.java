@@ -1,0 +1,211 @@
+package io.keplerfs.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.jdbc.OutboxTable.Row;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the outbox with H2. {@code -Doutbox.url=jdbc:…} takes another database whose driver is on the class path. */
+class KeplerOutboxTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static KeplerNode node;
+    private static int tests;
+
+    private final DataSource database =
+            UrlDataSource.of(System.getProperty("outbox.url", "jdbc:h2:mem:outbox;DB_CLOSE_DELAY=-1"));
+    private final OutboxTable table = new OutboxTable(database);
+    private Bucket bucket;
+    private KeplerOutbox outbox;
+    private Connection transaction;
+
+    @BeforeAll
+    static void startNode() throws IOException {
+        node = KeplerNode.start(
+                KeplerOptions.inMemory("outbox", InMemoryNetwork.create()).build());
+    }
+
+    @AfterAll
+    static void closeNode() {
+        node.close();
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        bucket = node.cluster().createBucket("invoices-" + ++tests);
+        KeplerOutbox.createTable(database);
+        KeplerOutbox.createTable(database);
+        outbox = KeplerOutbox.start(database, node.cluster());
+        transaction = database.getConnection();
+        transaction.setAutoCommit(false);
+    }
+
+    @AfterEach
+    void stop() throws SQLException {
+        outbox.close();
+        transaction.rollback();
+        transaction.setAutoCommit(true);
+        transaction.createStatement().execute("DROP TABLE IF EXISTS kepler_outbox");
+        transaction.close();
+    }
+
+    private static InputStream text(String content) {
+        return new ByteArrayInputStream(content.getBytes(UTF_8));
+    }
+
+    /** Commits puts whose instance dies before it has completed them. */
+    private void commitAndDie(String key, String... contents) throws Exception {
+        for (String content : contents) {
+            outbox.put(transaction, bucket, key, text(content));
+        }
+        outbox.close();
+        transaction.commit();
+    }
+
+    private void round(Predicate<Row> isDue) throws Exception {
+        new OutboxRound(table, node.cluster(), isDue).run(table.highestId(), () -> false);
+    }
+
+    @Test
+    void theFileAppearsAfterTheCommitAndNotBefore() throws Exception {
+        String key = "a b+c%/\u0000ü😀";
+        outbox.put(
+                transaction,
+                bucket,
+                key,
+                text("paid"),
+                PutOptions.defaults().withContentType("text/plain").withMetadata("year", "2026"));
+        outbox.put(transaction, bucket, "é".repeat(512), text(""));
+        outbox.flush();
+        assertThat(bucket.list("")).isEmpty();
+
+        transaction.commit();
+
+        await().atMost(PATIENCE).until(() -> outbox.pending() == 0);
+        assertThat(bucket.get(key)).asString(UTF_8).isEqualTo("paid");
+        assertThat(bucket.get("é".repeat(512))).isEmpty();
+        FileInfo file = bucket.head(key, GetOptions.defaults());
+        assertThat(file.contentType()).isEqualTo("text/plain");
+        assertThat(file.metadata()).containsEntry("year", "2026");
+    }
+
+    @Test
+    void aRollbackLeavesTheOldVersion() throws Exception {
+        bucket.put("42.pdf", "old".getBytes(UTF_8));
+        outbox.put(transaction, bucket, "42.pdf", text("new"));
+        transaction.rollback();
+        outbox.flush();
+
+        assertThat(bucket.get("42.pdf")).asString(UTF_8).isEqualTo("old");
+    }
+
+    @Test
+    void anotherInstanceCompletesWhatADeadOneHasCommittedInTheOrderOfThePuts() throws Exception {
+        commitAndDie("42.pdf", "first", "second", "third");
+        assertThat(bucket.find("42.pdf")).isEmpty();
+
+        outbox = KeplerOutbox.start(database, node.cluster());
+
+        await().atMost(PATIENCE).until(() -> outbox.pending() == 0);
+        assertThat(bucket.get("42.pdf")).asString(UTF_8).isEqualTo("third");
+    }
+
+    @Test
+    void aRowWaitsForTheEarlierRowOfItsFile() throws Exception {
+        commitAndDie("42.pdf", "first", "second");
+        long last = table.highestId();
+
+        round(row -> row.id() == last);
+
+        assertThat(bucket.find("42.pdf")).isEmpty();
+    }
+
+    @Test
+    void aRowThatIsCompletedTwiceDoesNotReplaceALaterVersion() throws Exception {
+        commitAndDie("42.pdf", "first");
+        Row row = table.between(0, table.highestId()).get(0);
+        round(any -> true);
+        bucket.put("42.pdf", "later".getBytes(UTF_8));
+        OutboxTable.insert(transaction, row.bucket(), row.key(), row.uploadId(), row.writer());
+        transaction.commit();
+
+        round(any -> true);
+
+        assertThat(table.count()).isZero();
+        assertThat(bucket.get("42.pdf")).asString(UTF_8).isEqualTo("later");
+    }
+
+    @Test
+    void aRowWhoseUploadIsGoneStaysAndHoldsUpNoOther() throws Exception {
+        outbox.put(transaction, bucket, "lost", text("lost"));
+        PartUploadInfo upload = bucket.partUploads().list("").iterator().next();
+        bucket.partUploads().get("lost", upload.id()).abort();
+        outbox.put(transaction, bucket, "other", text("other"));
+        transaction.commit();
+
+        assertThatThrownBy(outbox::flush)
+                .isInstanceOf(NotFoundException.class)
+                .hasMessageContaining("kepler_outbox")
+                .hasMessageContaining("/lost");
+        assertThat(bucket.find("other")).isPresent();
+        assertThat(outbox.pending()).isOne();
+
+        outbox.put(transaction, bucket, "lost", text("again"));
+        transaction.commit();
+        outbox.flush();
+        assertThat(outbox.pending()).isZero();
+        assertThat(bucket.get("lost")).asString(UTF_8).isEqualTo("again");
+    }
+
+    @Test
+    void aBrokenStreamLeavesNeitherRowNorUpload() throws Exception {
+        InputStream broken = InputStream.nullInputStream();
+        broken.close();
+
+        assertThatThrownBy(() -> outbox.put(transaction, bucket, "42.pdf", broken))
+                .isInstanceOf(IOException.class);
+
+        transaction.commit();
+        assertThat(outbox.pending()).isZero();
+        assertThat(bucket.partUploads().list("")).isEmpty();
+    }
+
+    @Test
+    void wrongUseIsRefused() throws Exception {
+        assertThatThrownBy(() -> outbox.put(transaction, bucket, "a", text(""), PutOptions.ifAbsent()))
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining("condition");
+        try (Connection plain = database.getConnection()) {
+            assertThatThrownBy(() -> outbox.put(plain, bucket, "a", text(""))).hasMessageContaining("auto-commit");
+            outbox.close();
+            plain.createStatement().execute("DROP TABLE kepler_outbox");
+        }
+        assertThatThrownBy(() -> outbox.put(transaction, bucket, "a", text(""))).hasMessageContaining("closed");
+        assertThatThrownBy(outbox::flush).hasMessageContaining("closed");
+        assertThatThrownBy(() -> KeplerOutbox.start(database, node.cluster())).hasMessageContaining("createTable");
+    }
+}
