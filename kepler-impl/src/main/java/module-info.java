@@ -33,6 +33,8 @@ module io.keplerfs.impl {
 
     opens io.keplerfs.spring;
 
+    uses io.keplerfs.SeedProvider;
+
     provides io.keplerfs.KeplerProvider with
             io.keplerfs.node.NodeProvider;
     provides io.keplerfs.admin.SalvageProvider with

@@ -97,6 +97,11 @@ public final class KeplerOptions {
         return values.seeds;
     }
 
+    /** See {@link Builder#seedProvider}. */
+    public Optional<SeedProvider> seedProvider() {
+        return Optional.ofNullable(values.seedProvider);
+    }
+
     /** See {@link Builder#foundAfter}. */
     public Duration foundAfter() {
         return values.foundAfter;
@@ -311,6 +316,7 @@ public final class KeplerOptions {
         private String label = "node";
         private @Nullable Path dataDirectory;
         private List<String> seeds = List.of();
+        private @Nullable SeedProvider seedProvider;
         private Duration foundAfter = Duration.ofSeconds(30);
         private int expectedNodes;
         private String bindHost = "127.0.0.1";
@@ -384,6 +390,12 @@ public final class KeplerOptions {
                         "port of seed " + seed, Integer.parseInt(seed.substring(seed.lastIndexOf(':') + 1)), 1, 65535);
             }
             seeds = List.copyOf(values);
+            return this;
+        }
+
+        /** Has the node ask this provider for its seeds, instead of having fixed {@link #seeds}. */
+        public Builder seedProvider(SeedProvider value) {
+            seedProvider = value;
             return this;
         }
 
@@ -704,6 +716,9 @@ public final class KeplerOptions {
          */
         public KeplerOptions build() {
             checkAccess();
+            if (seedProvider != null && !seeds.isEmpty()) {
+                throw new IllegalArgumentException("seeds and seedProvider are both set. Set one of them");
+            }
             if (nodeTls.isPresent() && clusterSecrets.isEmpty()) {
                 throw new IllegalArgumentException(
                         "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
@@ -767,6 +782,7 @@ public final class KeplerOptions {
             copy.label = label;
             copy.dataDirectory = dataDirectory;
             copy.seeds = seeds;
+            copy.seedProvider = seedProvider;
             copy.foundAfter = foundAfter;
             copy.expectedNodes = expectedNodes;
             copy.bindHost = bindHost;

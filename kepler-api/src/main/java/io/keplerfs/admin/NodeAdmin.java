@@ -1,6 +1,7 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.KeplerNode;
+import java.util.Optional;
 
 /**
  * Administers the node in this process: its cluster secrets, backups of its metadata, new members, and its last seconds. Thread-safe.
@@ -37,4 +38,16 @@ public interface NodeAdmin extends NodeMaintenance {
      * nodes that start together share one view. Returns at once. Nothing happens while ownership moves, or if no node waits.
      */
     void admitNewNodes();
+
+    /**
+     * Says why a rolling update must not go on to the next node yet. Make it a part of the readiness probe, beside {@link
+     * io.keplerfs.NodeHealth#ready}.
+     *
+     * <p>The update may go on once all holds that {@link io.keplerfs.NodeHealth#redundant} asks for except the number of nodes,
+     * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. Until then each call
+     * asks all members, which takes up to half a second.
+     *
+     * @return empty if the update may go on. It then stays empty while this node runs, whatever happens to other nodes
+     */
+    Optional<String> rolloutObstacle();
 }

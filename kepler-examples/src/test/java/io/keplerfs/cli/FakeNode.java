@@ -94,6 +94,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
+    public Optional<String> rolloutObstacle() {
+        return Optional.empty();
+    }
+
+    @Override
     public void announceStop() {
         throw new UnsupportedOperationException("a fake node has no health to change");
     }

@@ -37,6 +37,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final NodeParts parts;
     private final ClusterKeys keys;
     private final StatusService status;
+    private final RolloutGate rollout;
     private final Backups backups;
     private final CloseStack closeStack;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -49,6 +50,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             NodeAddress address,
             NodeParts parts,
             ClusterKeys keys,
+            RolloutGate rollout,
             Backups backups,
             CloseStack closeStack) {
         this.id = id;
@@ -57,6 +59,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.parts = parts;
         this.keys = keys;
         this.status = parts.status();
+        this.rollout = rollout;
         this.backups = backups;
         this.closeStack = closeStack;
     }
@@ -109,6 +112,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     @Override
     public void announceStop() {
         status.announceStop();
+    }
+
+    @Override
+    public Optional<String> rolloutObstacle() {
+        return closed.get() ? Optional.of("the node is closed") : rollout.obstacle();
     }
 
     @Override

@@ -259,6 +259,11 @@ public final class NodeParts {
 
     /** Starts the node. Call once, after the transport and the membership have their ports. Thread-safe. */
     public void start(MemberInfo self, int replication, Membership.Local local) {
+        start(self, replication, local.seeds(), local);
+    }
+
+    /** @param seeds the seeds as messages name them. Empty if this node needs none */
+    void start(MemberInfo self, int replication, List<String> seeds, Membership.Local local) {
         founding.set(new ClusterFounding(
                 environment.loop(),
                 environment.store(),
@@ -266,7 +271,7 @@ public final class NodeParts {
                 ViewMember.of(self),
                 replication,
                 new ClusterFounding.Rules(
-                        local.seeds(),
+                        seeds,
                         environment.membership()::seeds,
                         policy.expectedNodes(),
                         policy.foundAfter(),

@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
 import io.keplerfs.TlsFiles;
 import io.keplerfs.disk.DiskOptions;
 import io.keplerfs.disk.DiskStore;
@@ -46,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -94,6 +96,7 @@ final class NodeStartup {
     private final KeplerOptions options;
     private final RetentionTimes retention;
     private final NodeThreads threads;
+    private final Optional<SeedProvider> seedProvider;
     private final CloseStack closeStack = new CloseStack();
     private final LateBound<NodeParts> built = new LateBound<>();
     private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
@@ -109,6 +112,17 @@ final class NodeStartup {
         this.options = options;
         this.retention = retention;
         this.threads = new NodeThreads(options.label());
+        this.seedProvider = options.seedProvider().or(() -> registeredSeedProvider(options));
+        if (seedProvider.isPresent() && options.membership().isPresent()) {
+            throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
+        }
+    }
+
+    private static Optional<SeedProvider> registeredSeedProvider(KeplerOptions options) {
+        boolean needsSeeds = options.seeds().isEmpty()
+                && !options.isLoopbackOnly()
+                && options.membership().isEmpty();
+        return needsSeeds ? ServiceLoader.load(SeedProvider.class).findFirst() : Optional.empty();
     }
 
     KeplerNode start() throws IOException {
@@ -151,7 +165,7 @@ final class NodeStartup {
                 .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates)));
         Membership membership = closeStack.add(options.membership()
                 .<Membership>map(Supplier::get)
-                .orElseGet(() -> new SwimMembership(System::nanoTime, random)));
+                .orElseGet(() -> new SwimMembership(System::nanoTime, random, seedProvider)));
         ClusterSecrets secrets = ClusterSecrets.open(
                 store, options.clusterSecrets(), options.httpAccess().auth().equals(Optional.of(HttpAccess.Auth.OPEN)));
         warnIfInsecure(secrets);
@@ -179,7 +193,8 @@ final class NodeStartup {
 
         built.set(parts);
         ClusterMonitor monitor = parts.startMonitor(options.label());
-        checkStrength(secrets.ring(), parts.views().ownership().isPresent());
+        boolean isMember = parts.views().ownership().isPresent();
+        checkStrength(secrets.ring(), isMember);
         int transferPort = transport.start(
                 new Transport.Local(
                         store.nodeId(),
@@ -194,7 +209,9 @@ final class NodeStartup {
         int httpPort = startGateway(parts, monitor, membership, secrets, backups, access.forGateway(host, membership));
         NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         MemberInfo self = self(store, address);
-        parts.start(self, options.replicationFactor(), local(store, self, secrets));
+        // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
+        List<String> seeds = seedProvider.isPresent() ? List.of("the seed provider") : options.seeds();
+        parts.start(self, options.replicationFactor(), seeds, local(store, self, secrets));
         secrets.onChange(ring -> {
             access.use(ring);
             transport.use(ring);
@@ -207,7 +224,8 @@ final class NodeStartup {
                 httpPort,
                 gossipPort,
                 transferPort);
-        KeplerNode node = new EmbeddedNode(store.nodeId(), options, address, parts, secrets, backups, closeStack);
+        RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
+        KeplerNode node = new EmbeddedNode(store.nodeId(), options, address, parts, secrets, rollout, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
         return node;
     }
@@ -405,7 +423,7 @@ final class NodeStartup {
     /** An existing cluster keeps its weak secret, and takes new nodes with it. But no node founds a cluster with one. */
     private void checkStrength(Keyring secrets, boolean isMember) {
         secrets.weakness().ifPresent(weak -> {
-            if (!isMember && options.seeds().isEmpty()) {
+            if (!isMember && options.seeds().isEmpty() && seedProvider.isEmpty()) {
                 throw new IllegalArgumentException("no cluster is founded, because " + weak);
             }
             log.warn(

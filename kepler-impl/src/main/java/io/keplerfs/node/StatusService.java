@@ -175,6 +175,12 @@ final class StatusService implements ClusterStatusSource, HealthCheck {
         return views.ownership().map(known -> known.newest().owners().size()).orElse(0);
     }
 
+    /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. Waits for them. */
+    Optional<String> unfinishedWork() {
+        NodeHealth own = health(false).join();
+        return own.ready() ? redundancy.unfinishedWork().join() : Optional.of(own.reason());
+    }
+
     /** Makes this node not ready, although it goes on serving. */
     void announceStop() {
         redundancy.announceStop();

@@ -82,8 +82,7 @@ public final class RedundancyCheck {
     public CompletableFuture<Optional<String>> obstacle() {
         Optional<View> settled = node.settledView();
         if (settled.isEmpty()) {
-            String damage = node.store().awaitsRepair() ? ", and damaged metadata on this node may hold it up" : "";
-            return CompletableFuture.completedFuture(Optional.of("ownership is moving to other nodes" + damage));
+            return moving();
         }
         View view = settled.get();
         int owners = view.owners().size();
@@ -94,6 +93,26 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture(
                     Optional.of(owners + " of " + view.replication() + " nodes own data"));
         }
+        return askMembers(view);
+    }
+
+    /** As {@link #obstacle()}, but any number of owners and copies will do, and a drain must have ended. */
+    public CompletableFuture<Optional<String>> unfinishedWork() {
+        return node.settledView()
+                .map(view -> view.members().stream()
+                        .filter(ViewMember::draining)
+                        .findFirst()
+                        .map(member -> CompletableFuture.completedFuture(Optional.of(member.label() + " is draining")))
+                        .orElseGet(() -> askMembers(view)))
+                .orElseGet(this::moving);
+    }
+
+    private CompletableFuture<Optional<String>> moving() {
+        String damage = node.store().awaitsRepair() ? ", and damaged metadata on this node may hold it up" : "";
+        return CompletableFuture.completedFuture(Optional.of("ownership is moving to other nodes" + damage));
+    }
+
+    private CompletableFuture<Optional<String>> askMembers(View view) {
         return node.askEach(view.ids(), this::ask).thenApply(answers -> obstacle(view, answers));
     }
 

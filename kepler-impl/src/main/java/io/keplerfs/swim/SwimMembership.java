@@ -1,6 +1,7 @@
 package io.keplerfs.swim;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -28,6 +29,7 @@ public final class SwimMembership implements Membership {
 
     private final LongSupplier nanoClock;
     private final SecureRandom random;
+    private final Optional<SeedProvider> seedProvider;
     private final TrafficCounters counters = new TrafficCounters();
 
     private final Object lock = new Object();
@@ -45,6 +47,12 @@ public final class SwimMembership implements Membership {
      * @param random source of the key material of this run
      */
     public SwimMembership(LongSupplier nanoClock, SecureRandom random) {
+        this(nanoClock, random, Optional.empty());
+    }
+
+    /** @param seedProvider is asked instead of {@link Local#seeds} */
+    public SwimMembership(LongSupplier nanoClock, SecureRandom random, Optional<SeedProvider> seedProvider) {
+        this.seedProvider = seedProvider;
         this.nanoClock = nanoClock;
         this.random = random;
     }
@@ -75,7 +83,7 @@ public final class SwimMembership implements Membership {
                 throw new IllegalStateException("start is called once, after bind and before close");
             }
             SwimRunner started =
-                    new SwimRunner(bound, local, host, nanoClock, new Seal(local.keys(), random), counters);
+                    new SwimRunner(bound, local, seedProvider, host, nanoClock, new Seal(local.keys(), random), counters);
             runner = started;
             started.start();
         }

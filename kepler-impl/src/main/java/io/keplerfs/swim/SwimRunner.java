@@ -1,15 +1,18 @@
 package io.keplerfs.swim;
 
+import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.swim.EnvelopeCodec.Envelope;
 import io.keplerfs.values.Contact;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -59,6 +62,7 @@ final class SwimRunner implements AutoCloseable {
     private final CompletableFuture<Void> departure = new CompletableFuture<>();
     private final List<Thread> threads;
     private final List<GossipAddress> seeds;
+    private final Optional<ProvidedSeeds> provided;
     private long resolveSeedsAtNanos;
     private boolean resolvingSeeds;
     private boolean warnedOfFullRoster;
@@ -70,6 +74,7 @@ final class SwimRunner implements AutoCloseable {
     SwimRunner(
             GossipSockets sockets,
             Membership.Local local,
+            Optional<SeedProvider> seedProvider,
             Membership.Host host,
             LongSupplier nanoClock,
             Seal seal,
@@ -86,6 +91,7 @@ final class SwimRunner implements AutoCloseable {
         protocol = new SwimProtocol(local, timings, host::card, codec, Set.of(), nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
+        provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads()));
         resolveSeedsAtNanos = nanoClock.getAsLong();
         exchanges = new TcpExchanges(codec, resolver, counters, nanoClock, local.threads());
         datagrams = new Datagrams(sockets.udp(), codec, resolver, exchanges, counters);
@@ -151,6 +157,8 @@ final class SwimRunner implements AutoCloseable {
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
+        } finally {
+            provided.ifPresent(ProvidedSeeds::close);
         }
     }
 
@@ -172,18 +180,25 @@ final class SwimRunner implements AutoCloseable {
     private void tick() {
         long now = nanoClock.getAsLong();
         exchanges.closeOverdue(now);
-        if (!seeds.isEmpty() && !resolvingSeeds && now - resolveSeedsAtNanos >= 0) {
+        provided.ifPresent(provider -> provider.tick(isAlone(), now));
+        if ((provided.isPresent() || !seeds.isEmpty()) && !resolvingSeeds && now - resolveSeedsAtNanos >= 0) {
             resolveSeeds(now);
         }
         perform(protocol.tick(now));
         knownSeeds = protocol.discovery().seeds();
     }
 
+    private boolean isAlone() {
+        return members.stream()
+                .noneMatch(member -> member.state() == MemberState.ALIVE
+                        && !member.id().equals(local.self().id()));
+    }
+
     /** Looks up the seeds again, because their names may be known late, and may get other addresses. */
     private void resolveSeeds(long now) {
         resolveSeedsAtNanos = now + RESOLVE_SEEDS_NANOS;
         resolvingSeeds = exchanges.run(() -> {
-            List<GossipAddress> addresses = AddressResolver.resolveSeeds(seeds);
+            List<GossipAddress> addresses = AddressResolver.resolveSeeds(provided.map(ProvidedSeeds::last).orElse(seeds));
             events.add(() -> {
                 resolvingSeeds = false;
                 protocol.useSeeds(addresses, nanoClock.getAsLong());
