@@ -5,10 +5,12 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.admin.NodeAdmin;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,7 @@ record HealthReport(String status, Map<String, Object> details) {
     /** Lets a client try a second gateway. */
     private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Says if the application can store files through its node. */
+    /** Says if the application can store files through its node. A new node also waits until an update may go on. */
     static HealthReport readiness(KeplerNode node, BucketCreation buckets) {
         CompletableFuture<Map<String, Object>> cluster = node.cluster()
                 .statusAsync()
@@ -40,9 +42,12 @@ record HealthReport(String status, Map<String, Object> details) {
         Map<String, Object> details = new TreeMap<>(cluster.join());
         details.put("redundant", health.redundant());
         details.put("writableShare", health.writableShare());
-        return health.ready()
-                ? serving(buckets, health.reason(), details)
-                : of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
+        if (!health.ready()) {
+            return of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
+        }
+        Optional<String> obstacle = node instanceof NodeAdmin admin ? admin.rolloutObstacle() : Optional.empty();
+        return obstacle.map(work -> of(OUT_OF_SERVICE, "this node is new and waits until all copies are in place: " + work, details))
+                .orElseGet(() -> serving(buckets, health.reason(), details));
     }
 
     /** Says if a restart of the application is needed. No restart helps against silent members. */

@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,9 @@ final class Link {
 
     private static final String UNUSED = "unused";
 
+    /** More than an address has. A peer can choose the text of its refusal. */
+    private static final int MAX_LOGGED_FAILURES = 16;
+
     private final TransportContext context;
     private final Dialer dialer;
     private final Peer peer;
@@ -70,6 +75,10 @@ final class Link {
 
     @GuardedBy("this")
     private String lastFailure = "";
+
+    /** What the log has said since the last connection. An address without a host fails in two ways in turns. */
+    @GuardedBy("this")
+    private final Set<String> loggedFailures = new HashSet<>();
 
     /** Whether another node answered at the address of the peer. */
     @GuardedBy("this")
@@ -416,11 +425,15 @@ final class Link {
             log.info("{}: connected again, after: {}", name, lastFailure);
         }
         lastFailure = "";
+        loggedFailures.clear();
     }
 
     @GuardedBy("this")
     private void logDown(String reason, boolean needsOperator) {
-        if (reason.equals(lastFailure)) {
+        if (loggedFailures.size() == MAX_LOGGED_FAILURES) {
+            loggedFailures.clear();
+        }
+        if (!loggedFailures.add(reason)) {
             log.trace("{}: still out of reach: {}", name, reason);
         } else if (needsOperator) {
             log.warn("{}: refused: {}", name, reason);

@@ -8,6 +8,10 @@ import static io.keplerfs.tcp.TcpNodes.words;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
@@ -30,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** Tests what callers learn when their peer fails during a call. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -99,6 +104,36 @@ class BrokenPeersTest {
         });
         assertThat(connection.read(ByteBuffer.allocate(10_000))).isPositive();
         assertThat(RawPeer.endsSilently(connection)).isTrue();
+    }
+
+    /** The address of a removed pod is such a peer: attempts end with a timeout and with "no route" in turns. */
+    @Test
+    void aPeerThatFailsInTwoWaysInTurnsIsLoggedOnceForEach() throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger(Link.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.INFO);
+        try {
+            caller.call(raw.peer(), Lane.CONTROL, message("?"));
+            for (int attempt = 0; attempt < 6; attempt++) {
+                SocketChannel connection = raw.accept();
+                RawPeer.opening(connection);
+                connection.socket().setSoLinger(attempt % 2 == 0, 0);
+                connection.close();
+            }
+            raw.accept();
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(log);
+        }
+
+        synchronized (log) {
+            assertThat(log.list)
+                    .extracting(ILoggingEvent::getFormattedMessage)
+                    .filteredOn(line -> line.contains(raw.id().toString()))
+                    .hasSize(2);
+        }
     }
 
     @Test
