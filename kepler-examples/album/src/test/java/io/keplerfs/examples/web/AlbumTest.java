@@ -1,0 +1,89 @@
+package io.keplerfs.examples.web;
+
+import static io.keplerfs.examples.web.AlbumClient.picture;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.context.SpringBootTest;
+
+/** Tests one instance with a real node of its own. */
+@SpringBootTest(
+        webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+        properties = {
+            "kepler.label=album-test",
+            "kepler.data-directory=target/test-data/${random.uuid}",
+            "kepler.gossip-port=0",
+            "kepler.transfer-port=0"
+        })
+class AlbumTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final AlbumClient album;
+
+    AlbumTest(@Value("${local.server.port}") int port) {
+        album = new AlbumClient("127.0.0.1", port, PATIENCE);
+    }
+
+    @BeforeEach
+    void awaitReady() {
+        await().atMost(PATIENCE).until(() -> album.get("/actuator/health/readiness").statusCode() == 200);
+    }
+
+    private static String text(HttpResponse<byte[]> response) {
+        return new String(response.body(), UTF_8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"png", "jpeg", "gif"})
+    void aPictureIsListedAndServedWithItsTrueTypeUntilItIsDeleted(String format) throws Exception {
+        byte[] content = picture(format, 200, 1);
+        String name = "Köln." + format;
+
+        String path = album.upload(name, content).headers().firstValue("Location").orElseThrow();
+        HttpResponse<byte[]> served = album.get(path);
+        assertThat(served.body()).isEqualTo(content);
+        assertThat(served.headers().firstValue("Content-Type")).contains("image/" + format);
+        assertThat(text(album.get("/pictures"))).contains(name);
+
+        assertThat(album.delete(path).statusCode()).isEqualTo(204);
+        assertThat(album.get(path).statusCode()).isEqualTo(404);
+        assertThat(text(album.get("/pictures"))).doesNotContain(name);
+    }
+
+    @Test
+    void theNewestPictureComesFirst() throws Exception {
+        album.upload("older", picture("png", 1, 1));
+        album.upload("newer", picture("png", 1, 2));
+
+        assertThat(text(album.get("/pictures"))).containsSubsequence("newer", "older");
+    }
+
+    @Test
+    void onlyRealPicturesAreAccepted() throws Exception {
+        byte[] png = picture("png", 200, 1);
+        byte[] huge = png.clone();
+        ByteBuffer.wrap(huge).putInt(16, 20_000).putInt(20, 20_000);
+
+        assertThat(text(album.upload("refused.png", "<svg onload='alert(1)'/>".getBytes(UTF_8)))).contains("no JPEG");
+        assertThat(text(album.upload("refused.png", new byte[0]))).contains("no JPEG");
+        assertThat(text(album.upload("refused.png", Arrays.copyOf(png, 1000)))).contains("damaged");
+        assertThat(text(album.upload("refused.png", huge))).contains("too many pixels");
+        assertThat(text(album.get("/pictures"))).doesNotContain("refused");
+    }
+
+    @Test
+    void thePageLearnsWhoAnsweredAndHowTheClusterIs() throws Exception {
+        assertThat(album.get("/").headers().firstValue("Album-Instance")).contains("album-test");
+        assertThat(text(album.get("/cluster"))).contains("\"ready\":true", "album-test", "1 of 3 nodes own data");
+    }
+}

@@ -1,0 +1,26 @@
+# Three nodes of kepler.jar. docs/deploying.md has the steps.
+# The containers share a network and the name kepler, which has the addresses of all of them.
+x-node: &node
+  image: kepler:1
+  restart: unless-stopped
+  stop_grace_period: 30s
+  networks: { default: { aliases: [ kepler ] } }
+x-settings: &settings
+  SEEDS: kepler:4000
+  EXPECTED_NODES: 3
+  CLUSTER_SECRET: ${CLUSTER_SECRET:?}
+  STOP_DELAY_S: 5
+services:
+  node-a:
+    <<: *node
+    environment: { <<: *settings, NODE_ID: node-a, ADVERTISE_HOST: node-a }
+    volumes: [ "a:/data" ]
+  node-b:
+    <<: *node
+    environment: { <<: *settings, NODE_ID: node-b, ADVERTISE_HOST: node-b }
+    volumes: [ "b:/data" ]
+  node-c:
+    <<: *node
+    environment: { <<: *settings, NODE_ID: node-c, ADVERTISE_HOST: node-c }
+    volumes: [ "c:/data" ]
+volumes: { a: , b: , c: }

@@ -1,0 +1,100 @@
+# Three nodes of kepler.jar as a storage service. docs/deploying.md has the steps.
+
+# One name with the addresses of all pods. The nodes must find each other before they are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kepler
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: kepler }
+  ports: [ { name: http, port: 3000 } ]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kepler
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: kepler } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kepler
+spec:
+  replicas: 3
+  serviceName: kepler
+  podManagementPolicy: Parallel # No pod is ready without a majority of the others.
+  updateStrategy: { type: RollingUpdate }
+  selector: { matchLabels: { app: kepler } }
+  template:
+    metadata:
+      labels: { app: kepler }
+    spec:
+      terminationGracePeriodSeconds: 600
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch # Otherwise every start waits for a walk over all files.
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints: # Two pods on one machine fail together.
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app: kepler } }
+      containers:
+        - name: kepler
+          image: kepler:1
+          env:
+            - { name: NODE_ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: BIND_HOST, value: 0.0.0.0 }
+            - { name: SEEDS, value: "kepler:4000" }
+            - { name: EXPECTED_NODES, value: "3" }
+            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: kepler, key: secret } } }
+            - { name: DATA_DIR, value: /data/kepler }
+            - { name: STOP_DELAY_S, value: "5" }
+          ports:
+            - { name: http, containerPort: 3000 }
+            - { name: gossip-udp, containerPort: 4000, protocol: UDP }
+            - { name: gossip, containerPort: 4000 }
+            - { name: transfer, containerPort: 5000 }
+          startupProbe:
+            httpGet: { path: /health/live, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /health/live, port: http }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /health/ready, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+          lifecycle:
+            # A pod stops when the others can do without it.
+            preStop: { exec: { command: [ java, -jar, /kepler.jar, status, --await-redundant, "3" ] } }
+          resources:
+            requests: { cpu: 250m, memory: 1Gi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ ALL ] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp } # SQLite unpacks its library there.
+      volumes:
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ ReadWriteOnce ]
+        resources: { requests: { storage: 100Gi } }

@@ -1,0 +1,103 @@
+# The photo album, on disks that end with their pods. docs/deploying.md has the steps.
+# Files are lost if two pods are lost at the same time. Use statefulset.yaml for files that you cannot make again.
+# KubernetesIT in the album rolls this file through.
+apiVersion: v1
+kind: Service
+metadata:
+  name: album
+spec:
+  selector: { app: album }
+  ports: [ { name: http, port: 80, targetPort: http } ]
+---
+# One name with the addresses of all pods. The nodes must find each other before they are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: album-nodes
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: album }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: album
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: album } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: album
+spec:
+  replicas: 3
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } # An old pod stops after a new one has its copies.
+  selector: { matchLabels: { app: album } }
+  template:
+    metadata:
+      labels: { app: album }
+    spec:
+      terminationGracePeriodSeconds: 120 # Raise it and the drain timeout for more than a few gigabytes.
+      enableServiceLinks: false # A Service named kepler would set KEPLER_PORT, which Spring takes for a property.
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints: # Two pods on one machine fail together.
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app: album } }
+      containers:
+        - name: album
+          image: album:1
+          env:
+            - { name: KEPLER_LABEL, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: KEPLER_ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: KEPLER_BIND_HOST, value: 0.0.0.0 }
+            - { name: KEPLER_SEEDS, value: "album-nodes:4000" }
+            - { name: KEPLER_EXPECTED_NODES, value: "3" }
+            - { name: KEPLER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: album, key: cluster-secret } } }
+            - { name: KEPLER_DATA_DIRECTORY, value: /data/kepler }
+            - { name: KEPLER_ON_SHUTDOWN, value: drain }
+            - { name: KEPLER_DRAIN_TIMEOUT, value: 100s } # Within the grace period.
+            - { name: KEPLER_EVICT_AFTER, value: 1m } # A killed pod never comes back.
+          ports:
+            - { name: http, containerPort: 8080 }
+            - { name: gossip-udp, containerPort: 4000, protocol: UDP }
+            - { name: gossip, containerPort: 4000 }
+            - { name: transfer, containerPort: 5000 }
+          startupProbe:
+            httpGet: { path: /actuator/health/liveness, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /actuator/health/liveness, port: http }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /actuator/health/readiness, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+          lifecycle:
+            preStop: { exec: { command: [ sleep, "5" ] } } # Requests still arrive for a moment after the deletion.
+          resources:
+            requests: { cpu: 250m, memory: 1Gi, ephemeral-storage: 10Gi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ ALL ] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp } # SQLite unpacks its library there.
+      volumes:
+        - { name: data, emptyDir: {} }
+        - { name: tmp, emptyDir: {} }
