@@ -225,7 +225,8 @@ final class NodeStartup {
                 gossipPort,
                 transferPort);
         RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
-        KeplerNode node = new EmbeddedNode(store.nodeId(), options, address, parts, secrets, rollout, backups, closeStack);
+        KeplerNode node =
+                new EmbeddedNode(store.nodeId(), options, address, parts, secrets, rollout, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
         return node;
     }

@@ -46,7 +46,8 @@ record HealthReport(String status, Map<String, Object> details) {
             return of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
         }
         Optional<String> obstacle = node instanceof NodeAdmin admin ? admin.rolloutObstacle() : Optional.empty();
-        return obstacle.map(work -> of(OUT_OF_SERVICE, "this node is new and waits until all copies are in place: " + work, details))
+        return obstacle.map(work -> of(
+                        OUT_OF_SERVICE, "this node is new and waits until all copies are in place: " + work, details))
                 .orElseGet(() -> serving(buckets, health.reason(), details));
     }
 

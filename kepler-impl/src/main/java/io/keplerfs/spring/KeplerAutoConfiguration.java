@@ -69,7 +69,9 @@ public final class KeplerAutoConfiguration {
         KeplerNode node = nodes.getIfUnique();
         BucketCreation creation =
                 BucketCreation.start(node == null ? clusters.getObject() : node.cluster(), properties.list("buckets"));
-        if (options.stream().anyMatch(given -> given.seeds().isEmpty() && given.seedProvider().isEmpty())) {
+        if (options.stream()
+                .anyMatch(
+                        given -> given.seeds().isEmpty() && given.seedProvider().isEmpty())) {
             creation.awaitBriefly();
         }
         return creation;

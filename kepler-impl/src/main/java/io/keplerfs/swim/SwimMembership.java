@@ -82,8 +82,8 @@ public final class SwimMembership implements Membership {
             if (closed || bound == null || runner != null) {
                 throw new IllegalStateException("start is called once, after bind and before close");
             }
-            SwimRunner started =
-                    new SwimRunner(bound, local, seedProvider, host, nanoClock, new Seal(local.keys(), random), counters);
+            SwimRunner started = new SwimRunner(
+                    bound, local, seedProvider, host, nanoClock, new Seal(local.keys(), random), counters);
             runner = started;
             started.start();
         }

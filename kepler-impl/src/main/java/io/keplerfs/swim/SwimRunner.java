@@ -198,7 +198,8 @@ final class SwimRunner implements AutoCloseable {
     private void resolveSeeds(long now) {
         resolveSeedsAtNanos = now + RESOLVE_SEEDS_NANOS;
         resolvingSeeds = exchanges.run(() -> {
-            List<GossipAddress> addresses = AddressResolver.resolveSeeds(provided.map(ProvidedSeeds::last).orElse(seeds));
+            List<GossipAddress> addresses = AddressResolver.resolveSeeds(
+                    provided.map(ProvidedSeeds::last).orElse(seeds));
             events.add(() -> {
                 resolvingSeeds = false;
                 protocol.useSeeds(addresses, nanoClock.getAsLong());

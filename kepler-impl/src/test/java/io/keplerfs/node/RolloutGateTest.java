@@ -31,7 +31,8 @@ class RolloutGateTest {
 
     @Test
     void anOpenGateStaysOpen() {
-        Iterator<Optional<String>> answers = List.of(Optional.<String>empty(), Optional.of("no answer from c")).iterator();
+        Iterator<Optional<String>> answers = List.of(Optional.<String>empty(), Optional.of("no answer from c"))
+                .iterator();
         RolloutGate gate = new RolloutGate(answers::next, false, nowNanos::get);
 
         assertThat(gate.obstacle()).isEmpty();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.memory.MemoryStore;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
@@ -43,7 +44,10 @@ class NewPodReadinessTest {
         });
         KeplerNode b = start(KeplerOptions.inMemory("b", network).seeds("127.0.0.1:4000"));
         KeplerNode c = start(KeplerOptions.inMemory("c", network).seeds("127.0.0.1:4000"));
-        await().atMost(PATIENCE).until(() -> b.health().reason().equals("a has files that another node lacks"));
+        await().atMost(PATIENCE).until(() -> {
+            nodes.forEach(node -> NodeAdmin.of(node).admitNewNodes());
+            return b.health().reason().equals("a has files that another node lacks");
+        });
         assertThat(readiness(b).status()).isEqualTo(HealthReport.OUT_OF_SERVICE);
         assertThat(readiness(a).status()).isEqualTo(HealthReport.UP);
 

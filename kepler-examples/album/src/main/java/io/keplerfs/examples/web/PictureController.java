@@ -64,7 +64,8 @@ class PictureController {
     Page list(@RequestParam Optional<String> after) throws IOException {
         ListOptions first = ListOptions.prefix("").withPageSize(PAGE_SIZE);
         ListPage page = pictures.listPage(after.map(first::withAfter).orElse(first));
-        return new Page(page.files().stream().map(Picture::of).toList(), page.next().orElse(null));
+        return new Page(
+                page.files().stream().map(Picture::of).toList(), page.next().orElse(null));
     }
 
     /** Streams the picture, with its ETag and with ranges. */

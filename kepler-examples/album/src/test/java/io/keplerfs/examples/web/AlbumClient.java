@@ -48,7 +48,8 @@ public record AlbumClient(String host, int port, Duration timeout) {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + host + ":" + port + path)).timeout(timeout);
+        return HttpRequest.newBuilder(URI.create("http://" + host + ":" + port + path))
+                .timeout(timeout);
     }
 
     private static HttpResponse<byte[]> send(HttpRequest.Builder request) throws IOException, InterruptedException {

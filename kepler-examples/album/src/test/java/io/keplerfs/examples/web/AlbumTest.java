@@ -36,7 +36,8 @@ class AlbumTest {
 
     @BeforeEach
     void awaitReady() {
-        await().atMost(PATIENCE).until(() -> album.get("/actuator/health/readiness").statusCode() == 200);
+        await().atMost(PATIENCE)
+                .until(() -> album.get("/actuator/health/readiness").statusCode() == 200);
     }
 
     private static String text(HttpResponse<byte[]> response) {
@@ -49,7 +50,8 @@ class AlbumTest {
         byte[] content = picture(format, 200, 1);
         String name = "Köln." + format;
 
-        String path = album.upload(name, content).headers().firstValue("Location").orElseThrow();
+        String path =
+                album.upload(name, content).headers().firstValue("Location").orElseThrow();
         HttpResponse<byte[]> served = album.get(path);
         assertThat(served.body()).isEqualTo(content);
         assertThat(served.headers().firstValue("Content-Type")).contains("image/" + format);
@@ -74,7 +76,8 @@ class AlbumTest {
         byte[] huge = png.clone();
         ByteBuffer.wrap(huge).putInt(16, 20_000).putInt(20, 20_000);
 
-        assertThat(text(album.upload("refused.png", "<svg onload='alert(1)'/>".getBytes(UTF_8)))).contains("no JPEG");
+        assertThat(text(album.upload("refused.png", "<svg onload='alert(1)'/>".getBytes(UTF_8))))
+                .contains("no JPEG");
         assertThat(text(album.upload("refused.png", new byte[0]))).contains("no JPEG");
         assertThat(text(album.upload("refused.png", Arrays.copyOf(png, 1000)))).contains("damaged");
         assertThat(text(album.upload("refused.png", huge))).contains("too many pixels");

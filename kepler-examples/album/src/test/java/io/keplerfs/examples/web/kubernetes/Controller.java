@@ -34,7 +34,10 @@ final class Controller implements AutoCloseable {
 
     Controller(Manifest manifest, Path home) {
         this.manifest = manifest;
-        this.workload = manifest.items().filter(object -> object.at("spec.template").exists()).findFirst().orElseThrow();
+        this.workload = manifest.items()
+                .filter(object -> object.at("spec.template").exists())
+                .findFirst()
+                .orElseThrow();
         this.replicas = workload.at("spec.replicas").number(1);
         this.home = home;
     }
@@ -58,8 +61,12 @@ final class Controller implements AutoCloseable {
 
     /** The pods to which the service with a cluster address sends requests. */
     List<AlbumClient> endpoints(Duration timeout) {
-        Manifest service = services().filter(each -> !each.at("spec.clusterIP").is("None")).findFirst().orElseThrow();
-        Manifest port = service.at("spec.ports").items().findFirst().orElseThrow().at("targetPort");
+        Manifest service = services()
+                .filter(each -> !each.at("spec.clusterIP").is("None"))
+                .findFirst()
+                .orElseThrow();
+        Manifest port =
+                service.at("spec.ports").items().findFirst().orElseThrow().at("targetPort");
         return published(service).map(pod -> pod.client(port, timeout)).toList();
     }
 
@@ -86,7 +93,8 @@ final class Controller implements AutoCloseable {
         boolean parallel = workload.at("spec.podManagementPolicy").is("Parallel");
         for (int number = 0; number < replicas; number++) {
             String name = workload.at("metadata.name").text() + "-" + number;
-            Optional<Pod> pod = pods.stream().filter(each -> each.name.equals(name)).findFirst();
+            Optional<Pod> pod =
+                    pods.stream().filter(each -> each.name.equals(name)).findFirst();
             if (pod.isEmpty()) {
                 start(name);
             }
@@ -94,7 +102,8 @@ final class Controller implements AutoCloseable {
                 return;
             }
         }
-        if (pods.stream().allMatch(Pod::isReady) && !workload.at("spec.updateStrategy.type").is("OnDelete")) {
+        if (pods.stream().allMatch(Pod::isReady)
+                && !workload.at("spec.updateStrategy.type").is("OnDelete")) {
             outdated().max(Comparator.comparing(pod -> pod.name)).ifPresent(this::delete);
         }
     }
@@ -103,8 +112,10 @@ final class Controller implements AutoCloseable {
     private void reconcileDeployment() throws IOException {
         assertThat(workload.at("spec.strategy.type").text()).isEqualTo("RollingUpdate");
         int surge = workload.at("spec.strategy.rollingUpdate.maxSurge").number((replicas + 3) / 4);
-        int unavailable = workload.at("spec.strategy.rollingUpdate.maxUnavailable").number(replicas / 4);
-        while (running().count() < replicas + surge && running().count() - outdated().count() < replicas) {
+        int unavailable =
+                workload.at("spec.strategy.rollingUpdate.maxUnavailable").number(replicas / 4);
+        while (running().count() < replicas + surge
+                && running().count() - outdated().count() < replicas) {
             start(workload.at("metadata.name").text() + "-r" + revision + "-" + ++started);
         }
         if (pods.stream().filter(Pod::isReady).count() > replicas - unavailable) {
@@ -136,7 +147,8 @@ final class Controller implements AutoCloseable {
         String lines = services()
                 .filter(service -> service.at("spec.clusterIP").is("None"))
                 .flatMap(service -> published(service)
-                        .map(pod -> pod.namespace.address() + " " + service.at("metadata.name").text() + "\n"))
+                        .map(pod -> pod.namespace.address() + " "
+                                + service.at("metadata.name").text() + "\n"))
                 .collect(Collectors.joining());
         for (Pod pod : pods) {
             pod.knowHosts(lines);
@@ -150,7 +162,9 @@ final class Controller implements AutoCloseable {
     }
 
     private Stream<Pod> published(Manifest service) {
-        return pods.stream().filter(pod -> pod.isReady() || service.at("spec.publishNotReadyAddresses").is("true"));
+        return pods.stream()
+                .filter(pod -> pod.isReady()
+                        || service.at("spec.publishNotReadyAddresses").is("true"));
     }
 
     private static void report(String event, Pod pod) {

@@ -47,7 +47,8 @@ final class Pod {
         this.workload = workload;
         this.namespace = namespace;
         this.home = home;
-        container = workload.at("spec.template.spec.containers").items().findFirst().orElseThrow();
+        container =
+                workload.at("spec.template.spec.containers").items().findFirst().orElseThrow();
         root = Files.createDirectories(home.resolve(namespace.name()));
         startup = new Probe(container, "startupProbe", namespace.address());
         liveness = new Probe(container, "livenessProbe", namespace.address());
@@ -62,11 +63,15 @@ final class Pod {
         List<String> line = new ArrayList<>(List.of("ip", "netns", "exec", namespace.name()));
         line.addAll(List.of("sh", "-c", "mount --bind hosts /etc/hosts && exec \"$@\"", "sh"));
         line.addAll(command);
-        ProcessBuilder builder = new ProcessBuilder(line).directory(root.toFile()).redirectErrorStream(true);
+        ProcessBuilder builder =
+                new ProcessBuilder(line).directory(root.toFile()).redirectErrorStream(true);
         Map<String, String> environment = builder.environment();
         environment.keySet().retainAll(List.of("PATH"));
         environment.put("HOSTNAME", name);
-        container.at("env").items().forEach(variable -> environment.put(variable.at("name").text(), value(variable)));
+        container
+                .at("env")
+                .items()
+                .forEach(variable -> environment.put(variable.at("name").text(), value(variable)));
         return builder.redirectOutput(Redirect.appendTo(log().toFile())).start();
     }
 
@@ -84,9 +89,12 @@ final class Pod {
     /** Only a path on a claimed volume is the same for the next pod of this name. */
     private Path onThisMachine(String path) {
         Manifest claims = workload.at("spec.volumeClaimTemplates");
-        boolean isClaimed = container.at("volumeMounts").items()
+        boolean isClaimed = container
+                .at("volumeMounts")
+                .items()
                 .filter(mount -> Path.of(path).startsWith(mount.at("mountPath").text()))
-                .anyMatch(mount -> claims.item("metadata.name", mount.at("name").text()).exists());
+                .anyMatch(mount ->
+                        claims.item("metadata.name", mount.at("name").text()).exists());
         return (isClaimed ? home.resolve("claim-" + name) : root).resolve(path.substring(1));
     }
 
@@ -94,7 +102,10 @@ final class Pod {
     void knowHosts(String lines) throws IOException {
         String hosts = "127.0.0.1 localhost\n" + namespace.address() + " " + name + "\n" + lines;
         Files.writeString(
-                root.resolve("hosts"), "%-1000s\n".formatted(hosts), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                root.resolve("hosts"),
+                "%-1000s\n".formatted(hosts),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
     }
 
     private void probe() throws InterruptedException {
@@ -114,11 +125,17 @@ final class Pod {
     /** Begins to stop the pod, and returns at once. */
     void delete() {
         terminating = true;
-        int graceSeconds = workload.at("spec.template.spec.terminationGracePeriodSeconds").number(30);
+        int graceSeconds =
+                workload.at("spec.template.spec.terminationGracePeriodSeconds").number(30);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(graceSeconds);
-        List<String> hook = container.at("lifecycle.preStop.exec.command").items().map(Manifest::text).toList();
+        List<String> hook = container
+                .at("lifecycle.preStop.exec.command")
+                .items()
+                .map(Manifest::text)
+                .toList();
         kubelet.execute(() -> guarded(() -> {
-            if (!hook.isEmpty() && exec(hook).onExit().get(graceSeconds, TimeUnit.SECONDS).exitValue() != 0) {
+            if (!hook.isEmpty()
+                    && exec(hook).onExit().get(graceSeconds, TimeUnit.SECONDS).exitValue() != 0) {
                 fault = "has a preStop hook that fails";
             }
             process.destroy();

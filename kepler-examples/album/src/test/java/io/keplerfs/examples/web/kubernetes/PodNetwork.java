@@ -28,7 +28,8 @@ final class PodNetwork implements AutoCloseable {
     static boolean isAvailable() {
         try {
             tryIp("netns delete kp-check");
-            return tryIp("netns add kp-check").isEmpty() && tryIp("netns delete kp-check").isEmpty();
+            return tryIp("netns add kp-check").isEmpty()
+                    && tryIp("netns delete kp-check").isEmpty();
         } catch (UncheckedIOException notInstalled) {
             return false;
         }
@@ -72,7 +73,9 @@ final class PodNetwork implements AutoCloseable {
     /** Returns what went wrong. Empty if nothing. */
     private static String tryIp(String arguments) {
         try {
-            Process ip = new ProcessBuilder(("ip " + arguments).split(" ")).redirectErrorStream(true).start();
+            Process ip = new ProcessBuilder(("ip " + arguments).split(" "))
+                    .redirectErrorStream(true)
+                    .start();
             String output = new String(ip.getInputStream().readAllBytes());
             return ip.onExit().join().exitValue() == 0 ? "" : "ip " + arguments + ": " + output;
         } catch (IOException failure) {

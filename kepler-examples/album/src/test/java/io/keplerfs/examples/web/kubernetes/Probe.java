@@ -28,7 +28,8 @@ final class Probe {
 
     void runIfDue() throws InterruptedException {
         if (System.nanoTime() - dueNanos >= 0) {
-            dueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(probe.at("periodSeconds").number(10));
+            dueNanos = System.nanoTime()
+                    + TimeUnit.SECONDS.toNanos(probe.at("periodSeconds").number(10));
             failures = !probe.exists() || succeeds() ? 0 : failures + 1;
             passes = failures == 0 || (passes && !hasFailed());
         }

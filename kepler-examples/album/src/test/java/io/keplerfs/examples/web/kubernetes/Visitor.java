@@ -57,7 +57,8 @@ final class Visitor implements AutoCloseable {
     private boolean write() throws IOException, InterruptedException {
         byte[] content = AlbumClient.picture("png", 10 + random.nextInt(150), random.nextLong());
         Optional<HttpResponse<byte[]>> answer = send(pod -> pod.upload("noise.png", content));
-        answer.ifPresent(created -> added.add(new Added(created.headers().firstValue("Location").orElseThrow(), content)));
+        answer.ifPresent(created ->
+                added.add(new Added(created.headers().firstValue("Location").orElseThrow(), content)));
         return answer.isPresent();
     }
 
@@ -91,11 +92,15 @@ final class Visitor implements AutoCloseable {
     /** Stops, prints the figures, and returns the longest time from the first attempt of a request to its success. */
     Duration stop() throws InterruptedException {
         thread.shutdown();
-        assertThat(thread.awaitTermination(2 * TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(thread.awaitTermination(2 * TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
         Duration gap = Duration.ofNanos(longestGapNanos);
         System.out.printf(
                 "%d pictures added, %d failed attempts %s, longest gap %d ms%n",
-                added.size(), failures.size(), failures.stream().distinct().limit(5).toList(), gap.toMillis());
+                added.size(),
+                failures.size(),
+                failures.stream().distinct().limit(5).toList(),
+                gap.toMillis());
         assertThat(wrongAnswers).isEmpty();
         assertThat(added).isNotEmpty();
         return gap;
@@ -105,8 +110,11 @@ final class Visitor implements AutoCloseable {
     void assertThatEveryPictureIsThere() throws IOException, InterruptedException {
         List<AlbumClient> pods = controller.endpoints(TIMEOUT);
         for (int i = 0; i < added.size(); i++) {
-            HttpResponse<byte[]> served = pods.get(i % pods.size()).get(added.get(i).path());
-            assertThat(Arrays.equals(served.body(), added.get(i).content())).as("%s has its bytes", served).isTrue();
+            HttpResponse<byte[]> served =
+                    pods.get(i % pods.size()).get(added.get(i).path());
+            assertThat(Arrays.equals(served.body(), added.get(i).content()))
+                    .as("%s has its bytes", served)
+                    .isTrue();
         }
     }
 
