@@ -21,6 +21,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Copies or moves one file or one empty directory, also between buckets and clusters. A file replaces a file in one put, so a failure
@@ -28,7 +29,7 @@ import java.util.Optional;
  */
 record FileCopy(Entry source, BucketPath target, boolean replace) {
     static void copy(BucketPath from, BucketPath to, List<CopyOption> options) throws IOException {
-        FileCopy copy = of(from, to, options, COPY_ATTRIBUTES);
+        FileCopy copy = of(from, to, options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, COPY_ATTRIBUTES));
         Optional<Entry> old = FileTree.find(to);
         if (old.filter(copy.source::isSameAs).isEmpty()) {
             copy.over(old);
@@ -42,7 +43,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace) {
                     to.toString(),
                     "a move is a copy and a delete. Without this option, it still replaces the target in one step");
         }
-        FileCopy copy = of(from, to, options, NOFOLLOW_LINKS);
+        FileCopy copy = of(from, to, options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS));
         Optional<Entry> old = FileTree.find(to);
         if (old.filter(copy.source::isSameAs).isEmpty()) {
             copy.requireMovable();
@@ -50,21 +51,20 @@ record FileCopy(Entry source, BucketPath target, boolean replace) {
         }
     }
 
-    private static FileCopy of(BucketPath from, BucketPath to, List<CopyOption> options, CopyOption alsoAllowed)
+    private static FileCopy of(BucketPath from, BucketPath to, List<CopyOption> options, Set<CopyOption> allowed)
             throws IOException {
-        for (CopyOption option : options) {
-            if (!List.of(REPLACE_EXISTING, NOFOLLOW_LINKS, alsoAllowed).contains(option)) {
-                throw new UnsupportedOperationException("this call does not take the option " + option);
-            }
+        if (!allowed.containsAll(options)) {
+            throw new UnsupportedOperationException("this call takes the options " + allowed + ", not " + options);
         }
         return new FileCopy(FileTree.require(from), to, options.contains(REPLACE_EXISTING));
     }
 
     private void requireMovable() throws IOException {
+        BucketPath from = source.path();
         if (source.isDirectory()
-                && target.toAbsolutePath().normalize().startsWith(source.path().toRealPath())) {
-            throw new FileSystemException(
-                    source.path().toString(), target.toString(), "a directory cannot move into itself");
+                && from.getFileSystem().equals(target.getFileSystem())
+                && target.key().startsWith(from.prefix())) {
+            throw new FileSystemException(from.toString(), target.toString(), "a directory cannot move into itself");
         }
         FileTree.requireRemovable(source);
     }
