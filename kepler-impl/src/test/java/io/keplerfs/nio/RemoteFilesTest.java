@@ -73,7 +73,7 @@ class RemoteFilesTest {
         for (SameOutcomeTest.Call call : SameOutcomeTest.calls()) {
             String name = "call-" + ++number;
             Path directory = Files.createDirectory(disk.toRealPath().resolve(name));
-            assertThat(SampleTree.in(rootOf(name)).outcomeOf(call.call()))
+            assertThat(SampleTree.in(remote.createBucket(name)).outcomeOf(call.call()))
                     .as(call.name())
                     .isEqualTo(SampleTree.in(directory).outcomeOf(call.call()));
         }

@@ -84,7 +84,7 @@ class SameOutcomeTest {
     void aCallHasTheSameResultAndLeavesTheSameFiles(Call call) throws IOException {
         SampleTree.Outcome expected = SampleTree.in(disk.toRealPath()).outcomeOf(call.call());
 
-        assertThat(SampleTree.in(FILES.path("/")).outcomeOf(call.call())).isEqualTo(expected);
+        assertThat(SampleTree.in(FILES.bucket).outcomeOf(call.call())).isEqualTo(expected);
         if (!NOT_AS_JIMFS.contains(call.name())) {
             assertThat(inJimfs(call.call())).as("Jimfs").isEqualTo(expected);
         }
@@ -96,7 +96,7 @@ class SameOutcomeTest {
     void aBucketDiffersOnPurpose(Difference difference) throws IOException {
         String expected = difference.inBucket().toString();
 
-        assertThat(SampleTree.in(FILES.path("/")).outcomeOf(difference.call()).result())
+        assertThat(SampleTree.in(FILES.bucket).outcomeOf(difference.call()).result())
                 .isEqualTo(expected);
         assertThat(SampleTree.in(disk).outcomeOf(difference.call()).result()).isNotEqualTo(expected);
     }
@@ -356,6 +356,7 @@ class SameOutcomeTest {
                         in -> SampleTree.with(
                                 Files.newDirectoryStream(in.at("hollow")),
                                 list -> list.iterator().next())),
+                new Call("walk a tree", in -> all(Files.walk(in.root()))),
                 new Call("walk two levels", in -> all(Files.walk(in.root(), 2, FileVisitOption.FOLLOW_LINKS))),
                 new Call(
                         "find by size",
