@@ -12,6 +12,7 @@ module io.keplerfs.impl {
     requires static io.netty.handler;
     requires static io.netty.transport;
     requires java.sql;
+    requires static jdk.jfr;
     requires jdk.management;
     requires jdk.unsupported;
     requires static okhttp3;
@@ -20,6 +21,7 @@ module io.keplerfs.impl {
     requires org.xerial.sqlitejdbc;
     requires static com.fasterxml.jackson.annotation;
     requires static jakarta.servlet;
+    requires static micrometer.core;
     requires static spring.beans;
     requires static spring.boot;
     requires static spring.boot.actuator;
@@ -29,6 +31,7 @@ module io.keplerfs.impl {
     requires static spring.core;
     requires static spring.web;
 
+    exports io.keplerfs.micrometer;
     exports io.keplerfs.spring;
 
     opens io.keplerfs.spring;

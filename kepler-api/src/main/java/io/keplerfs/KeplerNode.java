@@ -1,11 +1,13 @@
 package io.keplerfs;
 
+import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 
@@ -65,6 +67,13 @@ public interface KeplerNode extends AutoCloseable {
      * half a second while one of them is silent.
      */
     NodeHealth health();
+
+    /**
+     * Returns the metrics of this node, which {@code /metrics} prints. Those of the HTTP gateway are there only if it runs. This asks
+     * every other member, which takes a second while one of them falls silent, and never more than two. A closed node returns its own
+     * last values.
+     */
+    List<Measure> measures();
 
     /**
      * Waits until the node can serve calls.

@@ -50,4 +50,10 @@ public interface NodeAdmin extends NodeMaintenance {
      * @return empty if the update may go on. It then stays empty while this node runs, whatever happens to other nodes
      */
     Optional<String> rolloutObstacle();
+
+    /** Tells the listener of every call that begins from now on. */
+    void addCallListener(CallListener listener);
+
+    /** Ends {@link #addCallListener}. A call that is just ending may still reach the listener. */
+    void removeCallListener(CallListener listener);
 }

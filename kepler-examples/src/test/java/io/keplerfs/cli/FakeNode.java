@@ -4,14 +4,17 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.admin.CallListener;
 import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
@@ -87,6 +90,17 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     public MetadataBackup backup(Path to) {
         throw new UnsupportedOperationException("a fake node has no metadata");
     }
+
+    @Override
+    public List<Measure> measures() {
+        return List.of();
+    }
+
+    @Override
+    public void addCallListener(CallListener listener) {}
+
+    @Override
+    public void removeCallListener(CallListener listener) {}
 
     @Override
     public void admitNewNodes() {

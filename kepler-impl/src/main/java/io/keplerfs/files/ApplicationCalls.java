@@ -1,6 +1,7 @@
 package io.keplerfs.files;
 
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
@@ -37,6 +38,7 @@ public final class ApplicationCalls {
     }
 
     private final String node;
+    private final CallWatcher watcher;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition callEnded = lock.newCondition();
     /** The action that cuts each async call off. Accessed under the lock. */
@@ -48,7 +50,27 @@ public final class ApplicationCalls {
 
     /** @param label name of the node, for messages */
     public ApplicationCalls(String label) {
+        this(label, CallWatcher.NONE);
+    }
+
+    public ApplicationCalls(String label, CallWatcher watcher) {
         this.node = "node " + label;
+        this.watcher = watcher;
+    }
+
+    /** Starts a call, and tells the watcher of its end before any callback of the application can delay that. */
+    <T> CompletableFuture<T> watched(String name, String bucket, String key, AsyncCalls.Call<T> call)
+            throws InvalidRequestException {
+        var end = watcher.begin(name, bucket, key);
+        if (end == null) {
+            return call.start();
+        }
+        try {
+            return call.start().whenComplete(end);
+        } catch (InvalidRequestException | RuntimeException refused) {
+            end.accept(null, refused);
+            throw refused;
+        }
     }
 
     /** Work on the thread of the caller. */

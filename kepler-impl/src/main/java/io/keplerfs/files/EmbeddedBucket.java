@@ -66,10 +66,17 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
             InputStream stream = new ByteArrayInputStream(content);
             return streams().on(node.workers().hashing(), name + "/" + key, stream, options, putOf(key, options));
         }
-        return async.write(services.writer.version(options.version()), version -> {
-            check(key, options);
-            return services.writer.putInline(name, key, content, options, version);
-        });
+        return async.write(
+                services.writer.version(options.version()),
+                version -> watched("put", key, () -> {
+                    check(key, options);
+                    return services.writer.putInline(name, key, content, options, version);
+                }));
+    }
+
+    private <T> CompletableFuture<T> watched(String call, String key, AsyncCalls.Call<T> work)
+            throws InvalidRequestException {
+        return node.calls().watched(call, name, key, work);
     }
 
     private StreamCalls streams() {
@@ -77,21 +84,24 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
     }
 
     private StreamCalls.Put<FileInfo> putOf(String key, PutOptions options) {
-        return source -> {
+        return source -> watched("put", key, () -> {
             check(key, options);
             return services.writer.put(name, key, source, options);
-        };
+        });
     }
 
     @Override
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         List<Piece> fixed = List.copyOf(pieces);
-        return async.write(services.writer.version(options.version()), version -> {
-            FileJoiner.refuseFast(options);
-            check(key, options);
-            NameRules.checkPieces(fixed);
-            return services.joiner.join(name, key, fixed, options.isRetry() ? options : options.withVersion(version));
-        });
+        return async.write(
+                services.writer.version(options.version()),
+                version -> watched("join", key, () -> {
+                    FileJoiner.refuseFast(options);
+                    check(key, options);
+                    NameRules.checkPieces(fixed);
+                    return services.joiner.join(
+                            name, key, fixed, options.isRetry() ? options : options.withVersion(version));
+                }));
     }
 
     @Override
@@ -123,19 +133,21 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
-        return async.read(() -> {
+        return async.read(() -> watched("get", key, () -> {
             NameRules.checkFile(name, key);
             return new FileGet(node, services, async, options).run(name, key);
-        });
+        }));
     }
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
-        return async.write(services.writer.version(options.version()), version -> {
-            NameRules.checkFile(name, key);
-            refuseFastConditions(options.durability(), WriteCondition.of(options));
-            return services.writer.delete(name, key, options, version);
-        });
+        return async.write(
+                services.writer.version(options.version()),
+                version -> watched("delete", key, () -> {
+                    NameRules.checkFile(name, key);
+                    refuseFastConditions(options.durability(), WriteCondition.of(options));
+                    return services.writer.delete(name, key, options, version);
+                }));
     }
 
     @Override
@@ -153,10 +165,10 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
-        return async.read(() -> {
+        return async.read(() -> watched("list", options.prefix(), () -> {
             NameRules.checkBucket(name);
             NameRules.checkPrefix(options.prefix());
             return services.lister.list(name, options);
-        });
+        }));
     }
 }

@@ -61,6 +61,10 @@ final class GatewayContext {
         this.audit = new AuditLog(options);
     }
 
+    List<Measure> ownMeasures() {
+        return metrics.measures(budget.usedBytes(), workers.running() + readers.running());
+    }
+
     GatewayLimits limits() {
         return options.limits();
     }

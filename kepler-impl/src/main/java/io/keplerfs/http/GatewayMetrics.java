@@ -1,12 +1,14 @@
 package io.keplerfs.http;
 
+import io.keplerfs.values.Measure;
 import io.netty.handler.codec.http.HttpMethod;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiConsumer;
 
 /**
  * Counts the requests, bytes and evicted connections of one gateway. Thread-safe.
@@ -30,7 +32,7 @@ final class GatewayMetrics {
     }
 
     /** Number and total time of all requests with the same labels. */
-    static final class Totals {
+    private static final class Totals {
         final LongAdder count = new LongAdder();
         final LongAdder nanos = new LongAdder();
     }
@@ -43,10 +45,32 @@ final class GatewayMetrics {
         totals.nanos.add(nanos);
     }
 
-    /** Passes the totals of each kind of request to the consumer, with their labels in the Prometheus format. */
-    void forEachKind(BiConsumer<String, Totals> consumer) {
+    List<Measure> measures(long memoryBytes, int busyWorkers) {
         SortedMap<String, Totals> byLabels = new TreeMap<>();
         requests.forEach((kind, totals) -> byLabels.put(kind.labels(), totals));
-        byLabels.forEach(consumer);
+        List<Measure> all = new ArrayList<>();
+        byLabels.forEach((labels, totals) ->
+                all.add(Measure.counter("kepler_http_requests_total", "requests ended", labels, totals.count.sum())));
+        byLabels.forEach((labels, totals) -> all.add(new Measure(
+                "kepler_http_request_seconds_total",
+                Measure.Kind.COUNTER,
+                "time from the headers of a request to the end of its response",
+                labels,
+                totals.nanos.sum() / 1e9)));
+        all.add(gauge("requests_in_flight", "requests being served", inFlight.sum()));
+        all.add(counter("received_bytes", "bytes read from clients", bytesIn));
+        all.add(counter("sent_bytes", "bytes written to clients", bytesOut));
+        all.add(counter("evicted_connections", "connections closed to make room", evictedConnections));
+        all.add(gauge("memory_bytes", "memory that connections count for", memoryBytes));
+        all.add(gauge("busy_workers", "transfers running", busyWorkers));
+        return all;
+    }
+
+    private static Measure counter(String name, String help, LongAdder count) {
+        return Measure.counter("kepler_http_" + name + "_total", help, "", count.sum());
+    }
+
+    private static Measure gauge(String name, String help, long value) {
+        return Measure.gauge("kepler_http_" + name, help, "", (double) value);
     }
 }

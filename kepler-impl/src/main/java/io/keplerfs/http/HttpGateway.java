@@ -122,6 +122,11 @@ public final class HttpGateway implements AutoCloseable {
         return bound.channel();
     }
 
+    /** The metrics of the gateway itself. Thread-safe. */
+    public List<Measure> measures() {
+        return context.ownMeasures();
+    }
+
     /** Port that the gateway listens on. */
     public int port() {
         return port;

@@ -6,6 +6,7 @@ import io.keplerfs.Subscription;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 
 /**
  * Passes the events of one cluster to its listeners, each with a queue and a thread of its own. See {@link KeplerListener}.
@@ -13,6 +14,7 @@ import java.util.concurrent.ThreadFactory;
  */
 public final class Listeners implements AutoCloseable {
     private final ThreadFactory threads;
+    private final Consumer<KeplerEvent> atOnce;
     private final List<ListenerQueue> all = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
@@ -20,7 +22,13 @@ public final class Listeners implements AutoCloseable {
      * @param threads creates one thread per listener with waiting events, which ends after some idle seconds
      */
     public Listeners(ThreadFactory threads) {
+        this(threads, event -> {});
+    }
+
+    /** @param atOnce gets each event on the thread that tells it. It must not block */
+    public Listeners(ThreadFactory threads, Consumer<KeplerEvent> atOnce) {
         this.threads = threads;
+        this.atOnce = atOnce;
     }
 
     /** After {@link #close} the listener gets no event. */
@@ -44,6 +52,7 @@ public final class Listeners implements AutoCloseable {
 
     /** Never waits for a listener. Events of one thread are delivered in their order. */
     public void tell(KeplerEvent event) {
+        atOnce.accept(event);
         all.forEach(queue -> queue.tell(event));
     }
 

@@ -5,6 +5,7 @@
  * always:        NodeRpc and the gateway → TrafficMeter;  events of the node → EventLog
  * while watched: gateway → ClusterMonitor → NodeReport of each member → RepairSummary → ClusterSnapshot
  * on request:    gateway → ClusterMonitor → CopiesRpc → FileCopies
+ * metrics:       gateway and KeplerNode.measures → NodeMeasures
  * </pre>
  */
 @NullMarked

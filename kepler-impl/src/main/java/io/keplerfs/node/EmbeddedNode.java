@@ -6,19 +6,24 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.CallListener;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,6 +43,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final ClusterKeys keys;
     private final StatusService status;
     private final RolloutGate rollout;
+    private final NodeMeters meters;
     private final Backups backups;
     private final CloseStack closeStack;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -51,6 +57,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             NodeParts parts,
             ClusterKeys keys,
             RolloutGate rollout,
+            NodeMeters meters,
             Backups backups,
             CloseStack closeStack) {
         this.id = id;
@@ -60,6 +67,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.keys = keys;
         this.status = parts.status();
         this.rollout = rollout;
+        this.meters = meters;
         this.backups = backups;
         this.closeStack = closeStack;
     }
@@ -125,9 +133,29 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     }
 
     private NodeHealth health(boolean withRedundant) {
+        return healthAsync(withRedundant).join();
+    }
+
+    private CompletableFuture<NodeHealth> healthAsync(boolean withRedundant) {
         return closed.get()
-                ? new NodeHealth(false, false, 0, false, "the node is closed")
-                : status.health(withRedundant).join();
+                ? CompletableFuture.completedFuture(new NodeHealth(false, false, 0, false, "the node is closed"))
+                : status.health(withRedundant);
+    }
+
+    @Override
+    public List<Measure> measures() {
+        // The gateway's cluster needs no thread of the application's callback executor.
+        return meters.measures(healthAsync(true), parts.cluster().forGateway().statusAsync());
+    }
+
+    @Override
+    public void addCallListener(CallListener listener) {
+        meters.calls().listeners.add(Objects.requireNonNull(listener, "listener"));
+    }
+
+    @Override
+    public void removeCallListener(CallListener listener) {
+        meters.calls().listeners.remove(listener);
     }
 
     @Override

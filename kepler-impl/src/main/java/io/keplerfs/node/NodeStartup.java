@@ -15,6 +15,7 @@ import io.keplerfs.http.GatewayAccess;
 import io.keplerfs.http.GatewayLimits;
 import io.keplerfs.http.GatewayOptions;
 import io.keplerfs.http.HttpGateway;
+import io.keplerfs.jfr.FlightEvents;
 import io.keplerfs.listen.CallbackExecutor;
 import io.keplerfs.listen.Listeners;
 import io.keplerfs.loop.ClusterTime;
@@ -96,12 +97,15 @@ final class NodeStartup {
     private final KeplerOptions options;
     private final RetentionTimes retention;
     private final NodeThreads threads;
+    private final FlightEvents flight;
+    private final CallTimes callTimes;
     private final Optional<SeedProvider> seedProvider;
     private final CloseStack closeStack = new CloseStack();
     private final LateBound<NodeParts> built = new LateBound<>();
     private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
     private final SecureRandom random = new SecureRandom();
     private final ClusterTime time = new ClusterTime(System::nanoTime, System.currentTimeMillis());
+    private Supplier<List<Measure>> gatewayMeasures = List::of;
 
     NodeStartup(KeplerOptions options) {
         this(options, RetentionTimes.of(options.collectAfter(), options.trashRetention()));
@@ -112,6 +116,8 @@ final class NodeStartup {
         this.options = options;
         this.retention = retention;
         this.threads = new NodeThreads(options.label());
+        this.flight = new FlightEvents(options.label());
+        this.callTimes = new CallTimes(flight);
         this.seedProvider = options.seedProvider().or(() -> registeredSeedProvider(options));
         if (seedProvider.isPresent() && options.membership().isPresent()) {
             throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
@@ -149,14 +155,14 @@ final class NodeStartup {
         NodeContext.Workers workers = workers();
         CallbackExecutor callbacks = closeStack.add(
                 new CallbackExecutor(threads.of("callback"), options.callbackExecutor(), WORKERS_TIMEOUT));
-        ApplicationCalls calls = new ApplicationCalls(options.label());
+        ApplicationCalls calls = new ApplicationCalls(options.label(), callTimes);
         closeStack.add(calls::cutOff);
         Store store = openStore();
         closeStack.add(() -> close(store));
         ThreadLoop loop = closeStack.add(new ThreadLoop(threads.of("loop"), time, random));
         HybridClock clock = openClock(loop, store);
         Backups backups = new Backups(store);
-        Listeners listeners = closeStack.add(new Listeners(threads.of("events")));
+        Listeners listeners = closeStack.add(new Listeners(threads.of("events"), flight::tell));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
                 watch("transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
@@ -192,6 +198,7 @@ final class NodeStartup {
                         options.foundAfter()));
 
         built.set(parts);
+        parts.queue().watch(flight::beginRepair);
         ClusterMonitor monitor = parts.startMonitor(options.label());
         boolean isMember = parts.views().ownership().isPresent();
         checkStrength(secrets.ring(), isMember);
@@ -224,9 +231,10 @@ final class NodeStartup {
                 httpPort,
                 gossipPort,
                 transferPort);
+        NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
         RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
-        KeplerNode node =
-                new EmbeddedNode(store.nodeId(), options, address, parts, secrets, rollout, backups, closeStack);
+        KeplerNode node = new EmbeddedNode(
+                store.nodeId(), options, address, parts, secrets, rollout, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
         return node;
     }
@@ -357,14 +365,10 @@ final class NodeStartup {
                 backups::start,
                 access,
                 GatewayLimits.defaults());
-        return closeStack
-                .add(HttpGateway.start(
-                        gateway,
-                        parts.cluster().forGateway(),
-                        parts.status(),
-                        monitor,
-                        () -> measures(parts, membership)))
-                .port();
+        HttpGateway started = closeStack.add(HttpGateway.start(
+                gateway, parts.cluster().forGateway(), parts.status(), monitor, () -> measures(parts, membership)));
+        gatewayMeasures = started::measures;
+        return started.port();
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */

@@ -11,6 +11,7 @@
  *            Membership → Members → store, listeners
  * operators: StatusService, NodeViews, Backups
  * watchers:  NodeMonitor → NodeReportRpc, ViewChange
+ * metrics:   NodeMeters → NodeMeasures;  buckets → CallTimes → call listeners, FlightEvents
  * rescue:    Salvage → DirectorySalvageProvider → DirectorySalvage → RegisterCopies
  * </pre>
  */

@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -119,6 +120,7 @@ public final class ReplicationQueue {
     /** The value of {@link #nowMillis} at the start. */
     private final long startMillis;
 
+    private Function<QueueRow, Consumer<@Nullable Throwable>> watcher = task -> failure -> {};
     private long idleLooks;
     private boolean reading;
     private volatile boolean copiesPaused;
@@ -191,6 +193,15 @@ public final class ReplicationQueue {
     /** As {@link #handle}, for tasks that may wait long for more urgent ones. The handler limits each of its steps. */
     void handleWithoutTimeout(String kind, Handler handler) {
         handlers.put(kind, handler);
+    }
+
+    /**
+     * Sets who hears of each attempt to bring something to a node that lacks it. Called before {@link #start}.
+     *
+     * @param value runs on the loop when the attempt begins. Its result gets the failure, or null after a success
+     */
+    public void watch(Function<QueueRow, Consumer<@Nullable Throwable>> value) {
+        watcher = value;
     }
 
     /** Starts to deliver. Called once. */
@@ -497,11 +508,13 @@ public final class ReplicationQueue {
     private CompletableFuture<Boolean> deliver(QueueRow task) {
         inFlight.add(Identity.of(task));
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        loop.when(
-                deliverOne(task),
-                (nothing, failure) -> loop.when(
-                        store.write(tables -> finish(tables, task, failure)),
-                        (stored, storeFailure) -> done.complete(failure == null && storeFailure == null)));
+        Consumer<@Nullable Throwable> ended = optional.contains(task.kind()) ? failure -> {} : watcher.apply(task);
+        loop.when(deliverOne(task), (nothing, failure) -> {
+            ended.accept(failure);
+            loop.when(
+                    store.write(tables -> finish(tables, task, failure)),
+                    (stored, storeFailure) -> done.complete(failure == null && storeFailure == null));
+        });
         return done;
     }
 

@@ -27,8 +27,8 @@ class DocumentedNamesTest {
     private static final Pattern NAME =
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
-    /** Headers of HTTP and types of the JDK. */
-    private static final Set<String> FOREIGN = Set.of("Allow", "ETag", "Expect", "ServiceLoader");
+    /** Headers of HTTP, types of the JDK, and an event of the flight recorder. */
+    private static final Set<String> FOREIGN = Set.of("Allow", "ETag", "Expect", "Repair", "ServiceLoader");
 
     private final Map<String, List<String>> sources = new HashMap<>();
 

@@ -65,6 +65,8 @@ class LayersTest {
         layers.put("nio", List.of());
         layers.put("jdbc", List.of());
         layers.put("fatal", List.of());
+        layers.put("jfr", List.of());
+        layers.put("micrometer", List.of());
         layers.put("loop", List.of());
         layers.put("wire", List.of());
         layers.put("listen", List.of());

@@ -60,6 +60,7 @@ class OptionalLibraryTest {
 
             assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("hello");
             assertThat(node.httpUri()).isEmpty();
+            assertThat(node.measures()).anyMatch(measure -> measure.name().equals("kepler_ready"));
             assertThat(warnings()).singleElement().asString().contains("io.netty:netty-codec-http", "NO_HTTP");
         }
     }

@@ -1,0 +1,40 @@
+package io.keplerfs.node;
+
+import io.keplerfs.ClusterStatus;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.monitor.NodeMeasures;
+import io.keplerfs.values.Measure;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects what a node measures, for its application. Thread-safe.
+ *
+ * @param gateway metrics of the HTTP gateway, empty if there is none
+ * @param parts metrics of the other parts of the node
+ */
+record NodeMeters(Supplier<List<Measure>> gateway, Supplier<List<Measure>> parts, CallTimes calls) {
+    /** Waits for both answers until {@link NodeMeasures#STATUS_TIMEOUT}, and leaves out what is unknown by then. */
+    List<Measure> measures(CompletableFuture<NodeHealth> health, CompletableFuture<ClusterStatus> status) {
+        long deadlineNanos = System.nanoTime() + NodeMeasures.STATUS_TIMEOUT.toNanos();
+        NodeHealth knownHealth = await(health, deadlineNanos);
+        ClusterStatus knownStatus = await(status, deadlineNanos);
+        return NodeMeasures.of(gateway.get(), parts.get(), knownHealth, knownStatus);
+    }
+
+    private static <T> @Nullable T await(CompletableFuture<T> answer, long deadlineNanos) {
+        try {
+            return answer.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return null;
+        } catch (ExecutionException | TimeoutException unknown) {
+            return null; // kepler_cluster_status_up reports it
+        }
+    }
+}
