@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.keplerfs</groupId>
   <artifactId>keplerfs</artifactId>
@@ -8,12 +9,27 @@
   <packaging>pom</packaging>
   <name>KeplerFS</name>
   <description>A leaderless, replicated, content-addressed file store that lives inside a JVM application</description>
+  <!-- A release is refused unless this is the address of the repository. See "Releases" in CONTRIBUTING.md. -->
+  <url>https://github.com/keplerfs/keplerfs</url>
   <licenses>
     <license>
       <name>MIT</name>
+      <url>https://opensource.org/license/mit</url>
       <distribution>repo</distribution>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>KeplerFS contributors</name>
+      <url>https://github.com/keplerfs/keplerfs/graphs/contributors</url>
+    </developer>
+  </developers>
+  <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false"
+       child.scm.url.inherit.append.path="false">
+    <connection>scm:git:https://github.com/keplerfs/keplerfs.git</connection>
+    <developerConnection>scm:git:https://github.com/keplerfs/keplerfs.git</developerConnection>
+    <url>https://github.com/keplerfs/keplerfs</url>
+  </scm>
 
   <modules>
     <module>kepler-api</module>
@@ -62,6 +78,8 @@
     <palantir.format.version>2.103.0</palantir.format.version>
 
     <skipTests>false</skipTests>
+    <!-- Skips static analysis and the checks of format and Javadoc. -->
+    <skipAnalysis>false</skipAnalysis>
     <lint.extra/>
     <surefire.jvm.extra/>
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
@@ -115,6 +133,7 @@
               <phase>verify</phase>
               <goals><goal>run</goal></goals>
               <configuration>
+                <skip>${skipAnalysis}</skip>
                 <target>
                   <mkdir dir="${project.build.directory}/analysis"/>
                   <javac srcdir="${project.build.sourceDirectory}" destdir="${project.build.directory}/analysis" excludes="module-info.java" sourcepath=""
@@ -230,6 +249,12 @@
         <version>3.11.0</version>
         <configuration>
           <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+              <!-- Sources that belong to no module. -->
+              <include>kepler-examples/*/src/*/java/**/*.java</include>
+              <include>.ci/**/*.java</include>
+            </includes>
             <palantirJavaFormat><version>${palantir.format.version}</version></palantirJavaFormat>
             <removeUnusedImports/>
             <trimTrailingWhitespace/>
@@ -237,7 +262,10 @@
           </java>
         </configuration>
         <executions>
-          <execution><id>format</id><phase>verify</phase><goals><goal>check</goal></goals></execution>
+          <execution>
+            <id>format</id><phase>verify</phase><goals><goal>check</goal></goals>
+            <configuration><skip>${skipAnalysis}</skip></configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
@@ -272,6 +300,60 @@
         <!-- 10,000 members that each know 10,000, and hundreds of seeds that run for hours. -->
         <surefire.jvm.extra>-Xmx12g -Djunit.jupiter.execution.timeout.mode=disabled</surefire.jvm.extra>
       </properties>
+    </profile>
+    <profile>
+      <!-- What Maven Central asks for. Only the phase "deploy" uploads. See "Releases" in CONTRIBUTING.md. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <executions>
+              <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <quiet>true</quiet>
+            </configuration>
+            <executions>
+              <execution><id>javadoc</id><goals><goal>jar</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Reads the passphrase from the variable MAVEN_GPG_PASSPHRASE. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <configuration>
+              <bestPractices>true</bestPractices>
+              <gpgArguments><arg>--pinentry-mode</arg><arg>loopback</arg></gpgArguments>
+            </configuration>
+            <executions>
+              <execution><id>signatures</id><goals><goal>sign</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Central validates the upload, and keeps it private until a maintainer publishes it. -->
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <publishingServerId>central</publishingServerId>
+              <autoPublish>false</autoPublish>
+              <excludeArtifacts><excludeArtifact>kepler-examples</excludeArtifact></excludeArtifacts>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

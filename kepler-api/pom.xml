@@ -29,6 +29,7 @@
             <phase>verify</phase>
             <goals><goal>run</goal></goals>
             <configuration>
+              <skip>${skipAnalysis}</skip>
               <target>
                 <javadoc destdir="${project.build.directory}/apidocs" classpathref="maven.compile.classpath"
                          encoding="${project.build.sourceEncoding}" failonerror="true">

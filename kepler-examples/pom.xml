@@ -11,6 +11,14 @@
   <name>KeplerFS runner and examples</name>
   <description>The standalone runner kepler.jar, examples and benchmarks</description>
 
+  <properties>
+    <!-- This module is no library, so it is not published. kepler.jar is a file of each release on GitHub. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.source.skip>true</maven.source.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <gpg.skip>true</gpg.skip>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><scope>runtime</scope></dependency>

@@ -1,4 +1,5 @@
 # Drafts a release for a tag: kepler.jar, its SBOM, their checksums, and a signed statement of how they were built.
+# Also uploads the libraries to Maven Central. Both stay private until a maintainer publishes them. See "Releases" in CONTRIBUTING.md.
 name: Release
 on:
   push:
@@ -8,8 +9,44 @@ permissions:
 jobs:
   scan:
     uses: ./.github/workflows/scan.yml
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 17 }
+      - name: The pom has the version of the tag and the address of this repository
+        run: |
+          source .ci/host/functions.sh
+          [ "v$(value version)" = "$GITHUB_REF_NAME" ] || fail "pom.xml has version $(value version), but the tag is $GITHUB_REF_NAME"
+          [[ "$GITHUB_REF_NAME" != *-SNAPSHOT ]] || fail "a snapshot is no release"
+          [ "$(value url)" = "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ] || fail "pom.xml names $(value url), which is not this repository"
+      - run: .ci/user-projects
+  central:
+    needs: [scan, check]
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    environment: central
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          server-id: central
+          server-username: CENTRAL_USERNAME
+          server-password: CENTRAL_PASSWORD
+          gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
+      - run: mvn -B -Prelease -DskipTests -DskipAnalysis -pl '!kepler-examples' deploy
+        env:
+          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
+          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
+          MAVEN_GPG_PASSPHRASE: ${{ secrets.GPG_PASSPHRASE }}
   draft:
-    needs: scan
+    needs: [scan, check]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions: { contents: write, id-token: write, attestations: write }

@@ -1,0 +1,35 @@
+# Shared by the scripts user-projects and footprint, which source it in the root of the clone.
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cp .ci/host/pom.xml "$work"
+
+fail() {
+  echo "FAILED: $*" >&2
+  exit 1
+}
+
+# The first value of this element in the root pom.
+value() {
+  sed -n "s,.*<$1>\(.*\)</$1>.*,\1,p" pom.xml | sed -n 1p
+}
+
+# Runs Maven, and shows its output only if it fails. Most runs are short, so they start faster without the optimising compiler.
+maven() {
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -B "$@" > "$work/maven.log" 2>&1 && return
+  cat "$work/maven.log" >&2
+  fail "mvn $*"
+}
+
+# Installs the published modules into the local repository.
+install_libraries() {
+  maven -DskipTests -DskipAnalysis -pl '!kepler-examples' install "$@"
+}
+
+# Prints the class path of the host application. The arguments choose its profiles.
+# The properties have names of their own, because -Dnetty.version would also overrule Spring Boot.
+class_path() {
+  maven -f "$work/pom.xml" -Dkepler.version="$(value version)" -Dkepler.netty="$(value netty.version)" \
+    -Dkepler.okhttp="$(value okhttp.version)" -Dmdep.outputFile="$work/class-path" "$@" dependency:build-classpath
+  cat "$work/class-path"
+}

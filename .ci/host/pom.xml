@@ -1,0 +1,66 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- An application that has nothing but KeplerFS. The scripts user-projects and footprint ask Maven for its class path. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>com.example</groupId>
+  <artifactId>host</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+
+  <!-- The first import wins, so this BOM could overrule the one of Spring Boot. -->
+  <dependencyManagement>
+    <dependencies>
+      <dependency><groupId>io.keplerfs</groupId><artifactId>keplerfs</artifactId><version>${kepler.version}</version><type>pom</type><scope>import</scope></dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <build>
+    <pluginManagement>
+      <plugins>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-help-plugin</artifactId><version>3.5.1</version></plugin>
+      </plugins>
+    </pluginManagement>
+  </build>
+
+  <profiles>
+    <profile>
+      <id>node</id>
+      <dependencies>
+        <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>gateway</id>
+      <dependencies>
+        <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${kepler.netty}</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>client</id>
+      <dependencies>
+        <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${kepler.okhttp}</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- The gateway again. Spring Boot chooses the versions of Netty, Gson, SQLite, SLF4J and Kotlin. -->
+      <id>boot</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>${spring-boot.version}</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Only for the comparison of footprints. -->
+      <id>hazelcast</id>
+      <dependencies>
+        <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>5.7.0</version></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
