@@ -19,7 +19,7 @@ class RightsOfRoutesTest {
         return switch (endpoint) {
             case INDEX, ASSET, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
             case METRICS, BUCKETS, CLUSTER, EVENTS, VIEW, REPAIR -> "a key";
-            case LISTING, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
+            case LISTING, CHANGES, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
             case FILE, CONFLICT -> reads ? "read box" : "write box";
             case UPLOADS -> "read box";
             case UPLOAD -> "write box";
