@@ -6,7 +6,9 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
@@ -62,16 +64,23 @@ final class FileResponse {
 
     private boolean hasChanged() {
         if (request.getFirst(HttpHeaders.IF_MATCH) != null) {
-            return request.getIfMatch().stream().noneMatch(List.of("*", etag)::contains);
+            return tags(HttpHeaders.IF_MATCH).noneMatch(List.of("*", etag)::contains);
         }
         return request.getIfUnmodifiedSince() >= 0 && modifiedMillis() > request.getIfUnmodifiedSince();
     }
 
     private boolean isCached() {
         if (request.getFirst(HttpHeaders.IF_NONE_MATCH) != null) {
-            return request.getIfNoneMatch().stream().anyMatch(List.of("*", etag, "W/" + etag)::contains);
+            return tags(HttpHeaders.IF_NONE_MATCH).anyMatch(List.of("*", etag, "W/" + etag)::contains);
         }
         return modifiedMillis() <= request.getIfModifiedSince();
+    }
+
+    /** Spring's own parser throws for a malformed tag, which here only matches nothing. */
+    private Stream<String> tags(String header) {
+        return Stream.of(
+                        Objects.requireNonNullElse(request.getFirst(header), "").split(","))
+                .map(String::strip);
     }
 
     /** The dates of HTTP have whole seconds. */

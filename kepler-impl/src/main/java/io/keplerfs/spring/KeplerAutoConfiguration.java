@@ -28,6 +28,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     ClientConfiguration.class,
     WebConfiguration.class,
     HealthConfiguration.class,
+    MetricsConfiguration.class,
     SecretMasking.class
 })
 public final class KeplerAutoConfiguration {
@@ -69,12 +70,14 @@ public final class KeplerAutoConfiguration {
         KeplerNode node = nodes.getIfUnique();
         BucketCreation creation =
                 BucketCreation.start(node == null ? clusters.getObject() : node.cluster(), properties.list("buckets"));
-        if (options.stream()
-                .anyMatch(
-                        given -> given.seeds().isEmpty() && given.seedProvider().isEmpty())) {
+        if (options.stream().anyMatch(KeplerAutoConfiguration::foundsAlone)) {
             creation.awaitBriefly();
         }
         return creation;
+    }
+
+    private static boolean foundsAlone(KeplerOptions options) {
+        return options.seeds().isEmpty() && options.seedProvider().isEmpty() && options.expectedNodes() <= 1;
     }
 
     /** Spring makes this kind of bean first, so every {@code @Value} can name a file. */
@@ -85,13 +88,16 @@ public final class KeplerAutoConfiguration {
                 : null);
     }
 
-    /** Unlike {@code @ConditionalOnProperty}, it refuses a value that is neither true nor false. */
+    /** Unlike {@code @ConditionalOnProperty}, it refuses an unknown value, which would only show as a missing bean. */
     static final class Enabled implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return new KeplerProperties(context.getEnvironment())
-                    .get("enabled", Boolean.class)
-                    .orElse(true);
+            KeplerProperties properties = new KeplerProperties(context.getEnvironment());
+            boolean enabled = properties.get("enabled", Boolean.class).orElse(true);
+            if (enabled) {
+                var unused = properties.get("mode", KeplerProperties.Mode.class);
+            }
+            return enabled;
         }
     }
 }

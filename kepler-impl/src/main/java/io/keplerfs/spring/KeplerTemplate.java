@@ -40,7 +40,7 @@ public class KeplerTemplate {
      * <p>The response has the stored content type. It also has {@code Content-Security-Policy: sandbox}, so that an uploaded page
      * or picture runs no script in the origin of the application.
      *
-     * @param request a parameter of the controller's method, which Spring fills in
+     * @param request a parameter of the controller's method, which Spring MVC fills in
      * @throws NotFoundException if the file does not exist
      */
     public ResponseEntity<Resource> respond(Bucket bucket, String key, RequestEntity<?> request)

@@ -35,7 +35,7 @@ final class NodeConfiguration {
         KeplerOptions.Builder builder = NodeProperties.builder(properties, environment);
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         try {
-            return builder.build();
+            return NodeProperties.checkLabel(builder.build(), environment);
         } catch (IllegalArgumentException contradiction) {
             throw new SetupException(PropertyNames.translate(contradiction), "Correct these properties", contradiction);
         }
@@ -49,7 +49,7 @@ final class NodeConfiguration {
             throw new SetupException(
                     "kepler.http-port is " + options.httpPort()
                             + ", but the HTTP gateway needs Netty, which is missing or too old",
-                    OptionalLibrary.NETTY.advice() + ", or remove kepler.http-port");
+                    OptionalLibrary.NETTY.advice() + ", or turn the gateway off with the port -1");
         }
         try {
             return KeplerNode.start(options);

@@ -1,7 +1,6 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.KeplerOptions.Builder;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
 import java.nio.file.Path;
@@ -18,38 +17,38 @@ import org.springframework.util.unit.DataSize;
 /** Makes the options of a node from properties. Each has the name of its method of the builder, which also has the defaults. */
 final class NodeProperties {
     private static final List<Option> OPTIONS = List.of(
-            one("label", String.class, Builder::label),
+            one("label", String.class, KeplerOptions.Builder::label),
             one("data-directory", String.class, (node, path) -> node.dataDirectory(Path.of(path))),
-            many("seeds", Builder::seeds),
-            one("found-after", Duration.class, Builder::foundAfter),
-            one("expected-nodes", Integer.class, Builder::expectedNodes),
-            one("bind-host", String.class, Builder::bindHost),
-            one("advertise-host", String.class, Builder::advertiseHost),
-            one("http-port", Integer.class, Builder::httpPort),
-            one("gossip-port", Integer.class, Builder::gossipPort),
-            one("transfer-port", Integer.class, Builder::transferPort),
-            one("replication-factor", Integer.class, Builder::replicationFactor),
+            many("seeds", KeplerOptions.Builder::seeds),
+            one("found-after", Duration.class, KeplerOptions.Builder::foundAfter),
+            one("expected-nodes", Integer.class, KeplerOptions.Builder::expectedNodes),
+            one("bind-host", String.class, KeplerOptions.Builder::bindHost),
+            one("advertise-host", String.class, KeplerOptions.Builder::advertiseHost),
+            one("http-port", Integer.class, KeplerOptions.Builder::httpPort),
+            one("gossip-port", Integer.class, KeplerOptions.Builder::gossipPort),
+            one("transfer-port", Integer.class, KeplerOptions.Builder::transferPort),
+            one("replication-factor", Integer.class, KeplerOptions.Builder::replicationFactor),
             one("chunk-size-bytes", DataSize.class, (node, size) -> node.chunkSizeBytes(bytes(size))),
             one("inline-limit-bytes", DataSize.class, (node, size) -> node.inlineLimitBytes(bytes(size))),
             one(
                     "rebalance-bytes-per-second",
                     DataSize.class,
                     (node, size) -> node.rebalanceBytesPerSecond(size.toBytes())),
-            one("zone", String.class, Builder::zone),
-            one("weight", Integer.class, Builder::weight),
-            one("cluster-secret", String.class, Builder::clusterSecret),
+            one("zone", String.class, KeplerOptions.Builder::zone),
+            one("weight", Integer.class, KeplerOptions.Builder::weight),
+            one("cluster-secret", String.class, KeplerOptions.Builder::clusterSecret),
             new Option("cluster-secrets", (from, node) -> node.clusterSecrets(from.clusterSecrets())),
-            one("allow-insecure-network", Boolean.class, Builder::allowInsecureNetwork),
-            one("evict-after", Duration.class, Builder::evictAfter),
-            one("replace-same-label", Boolean.class, Builder::replaceSameLabel),
-            one("minimum-owners", Integer.class, Builder::minimumOwners),
-            one("conflict-retention", Duration.class, Builder::conflictRetention),
-            one("collect-after", Duration.class, Builder::collectAfter),
-            one("trash-retention", Duration.class, Builder::trashRetention),
-            one("fsync", Boolean.class, Builder::fsync),
-            one("network", Network.class, Builder::network),
-            one("probe-interval", Duration.class, Builder::probeInterval),
-            one("probe-timeout", Duration.class, Builder::probeTimeout),
+            one("allow-insecure-network", Boolean.class, KeplerOptions.Builder::allowInsecureNetwork),
+            one("evict-after", Duration.class, KeplerOptions.Builder::evictAfter),
+            one("replace-same-label", Boolean.class, KeplerOptions.Builder::replaceSameLabel),
+            one("minimum-owners", Integer.class, KeplerOptions.Builder::minimumOwners),
+            one("conflict-retention", Duration.class, KeplerOptions.Builder::conflictRetention),
+            one("collect-after", Duration.class, KeplerOptions.Builder::collectAfter),
+            one("trash-retention", Duration.class, KeplerOptions.Builder::trashRetention),
+            one("fsync", Boolean.class, KeplerOptions.Builder::fsync),
+            one("network", Network.class, KeplerOptions.Builder::network),
+            one("probe-interval", Duration.class, KeplerOptions.Builder::probeInterval),
+            one("probe-timeout", Duration.class, KeplerOptions.Builder::probeTimeout),
             access("auth", HttpAccess.Auth.class, HttpAccess::withAuth),
             access("public-metrics", Boolean.class, HttpAccess::withPublicMetrics),
             access("audit-writes", Boolean.class, HttpAccess::withAuditWrites),
@@ -62,7 +61,7 @@ final class NodeProperties {
 
     private static final int LONGEST_LABEL = 63;
 
-    private record Option(String name, BiConsumer<KeplerProperties, Builder> apply) {}
+    private record Option(String name, BiConsumer<KeplerProperties, KeplerOptions.Builder> apply) {}
 
     private NodeProperties() {}
 
@@ -72,8 +71,8 @@ final class NodeProperties {
     }
 
     /** Starts from the defaults for an application, which has a web server of its own. */
-    static Builder builder(KeplerProperties properties, Environment environment) {
-        Builder node = KeplerOptions.builder()
+    static KeplerOptions.Builder builder(KeplerProperties properties, Environment environment) {
+        KeplerOptions.Builder node = KeplerOptions.builder()
                 .label(defaultLabel(environment))
                 .dataDirectory(Path.of("data", "kepler"))
                 .httpPort(KeplerOptions.NO_HTTP);
@@ -87,6 +86,21 @@ final class NodeProperties {
         files(properties, HTTP_TLS).ifPresent(files -> node.httpTls(files.get(0), files.get(1)));
         files(properties, NODE_TLS).ifPresent(files -> node.nodeTls(files.get(0), files.get(1), files.get(2)));
         return node;
+    }
+
+    /** Refuses the name of the application as the label of a node that has others beside it. They would all have that label. */
+    static KeplerOptions checkLabel(KeplerOptions options, Environment environment) {
+        boolean isChosen =
+                new KeplerProperties(environment).get("label", String.class).isPresent()
+                        || StringUtils.hasText(environment.getProperty("HOSTNAME"))
+                        || !options.label().equals(defaultLabel(environment));
+        if (!isChosen && (!options.seeds().isEmpty() || options.seedProvider().isPresent())) {
+            throw new SetupException(
+                    "The node has seeds, but neither kepler.label nor HOSTNAME is set, so every instance would be called "
+                            + options.label(),
+                    "Set kepler.label to a name that only this instance has, and keeps");
+        }
+        return options;
     }
 
     private static String defaultLabel(Environment environment) {
@@ -118,11 +132,11 @@ final class NodeProperties {
         return (int) size.toBytes();
     }
 
-    private static <T> Option one(String name, Class<T> type, BiConsumer<Builder, T> setter) {
+    private static <T> Option one(String name, Class<T> type, BiConsumer<KeplerOptions.Builder, T> setter) {
         return new Option(name, (from, node) -> from.get(name, type).ifPresent(value -> setter.accept(node, value)));
     }
 
-    private static Option many(String name, BiConsumer<Builder, List<String>> setter) {
+    private static Option many(String name, BiConsumer<KeplerOptions.Builder, List<String>> setter) {
         return new Option(name, (from, node) -> setter.accept(node, from.list(name)));
     }
 

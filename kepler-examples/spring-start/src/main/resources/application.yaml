@@ -1,0 +1,3 @@
+kepler:
+  data-directory: data/kepler
+  buckets: [files]

@@ -1,0 +1,55 @@
+package io.keplerfs.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Keeps the steps of docs/spring.md and the project kepler-examples/spring-start the same. CI builds that project. */
+class SpringPageTest {
+    private static final Path PROJECT = Path.of("../kepler-examples/spring-start");
+
+    private final String page = Files.readString(Path.of("../docs/spring.md"));
+
+    SpringPageTest() throws IOException {}
+
+    private List<String> blocks(String language) {
+        return Pattern.compile("```" + language + "\\R(.*?)```", Pattern.DOTALL)
+                .matcher(page)
+                .results()
+                .map(block -> block.group(1))
+                .toList();
+    }
+
+    private static String file(String name) throws IOException {
+        return Files.readString(PROJECT.resolve(name));
+    }
+
+    @Test
+    void theStepsAreTheFilesOfTheProject() throws IOException {
+        assertThat(file("pom.xml")).containsIgnoringWhitespaces(blocks("xml").get(0));
+        assertThat(file("src/main/resources/application.yaml"))
+                .isEqualTo(blocks("yaml").get(0))
+                .hasLineCount(3);
+        assertThat(file("src/main/java/com/example/files/FileController.java"))
+                .isEqualToIgnoringNewLines(
+                        "package com.example.files;" + blocks("java").get(0));
+        assertThat(blocks("yaml")).anyMatch(file("src/test/resources/config/application.yaml")::endsWith);
+    }
+
+    @Test
+    void everyNamedPropertyExists() throws IOException {
+        String metadata = Files.readString(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json"));
+        assertThat(Pattern.compile("(?<=`)kepler\\.[a-z.-]+")
+                        .matcher(page)
+                        .results()
+                        .map(MatchResult::group))
+                .isNotEmpty()
+                .allSatisfy(name -> assertThat(metadata).contains("\"name\": \"" + name + '"'));
+    }
+}

@@ -1,0 +1,201 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.base.CaseFormat;
+import com.google.common.base.Throwables;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.TlsFiles;
+import io.keplerfs.values.HttpAccess;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.mock.env.MockEnvironment;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.unit.DataSize;
+
+/** Checks the properties, their metadata and the builder against each other, and what a bad property is answered with. */
+class NodePropertiesTest {
+    private static final String SECRET = "q7wm2xk4hd6vbn3zr5tyl2pf";
+
+    /** These take objects, so a customizer sets them. */
+    private static final Set<String> ONLY_IN_CODE =
+            Set.of("build", "transport", "membership", "store", "callbackExecutor", "seedProvider");
+
+    private static KeplerOptions options(String... properties) {
+        MockEnvironment environment = Applications.environment(properties);
+        PropertyNames.check(environment);
+        KeplerOptions options = NodeProperties.builder(new KeplerProperties(environment), environment)
+                .build();
+        return NodeProperties.checkLabel(options, environment);
+    }
+
+    private static List<JsonObject> metadata() throws IOException {
+        String json = Files.readString(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json"));
+        return JsonParser.parseString(json).getAsJsonObject().getAsJsonArray("properties").asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .filter(property -> text(property, "name").startsWith("kepler."))
+                .toList();
+    }
+
+    private static String text(JsonObject property, String field) {
+        return property.get(field).getAsString();
+    }
+
+    private static Stream<Method> setters() {
+        return Stream.of(KeplerOptions.Builder.class.getDeclaredMethods())
+                .filter(method -> Modifier.isPublic(method.getModifiers()) && !ONLY_IN_CODE.contains(method.getName()));
+    }
+
+    private static String nameOf(Method setter) {
+        return CaseFormat.LOWER_CAMEL.to(CaseFormat.LOWER_HYPHEN, setter.getName());
+    }
+
+    @Test
+    void everyMethodOfTheBuilderHasAProperty() {
+        assertThat(NodeProperties.names().map(name -> name.split("\\.")[0]))
+                .hasSameElementsAs(setters().map(NodePropertiesTest::nameOf).toList());
+    }
+
+    @Test
+    void theMetadataDescribesEveryPropertyWithTheTypeOfTheBuilder() throws IOException {
+        Map<String, String> types = metadata().stream()
+                .collect(Collectors.toMap(entry -> text(entry, "name"), entry -> text(entry, "type")));
+        assertThat(types.keySet()).containsExactlyInAnyOrderElementsOf(PropertyNames.ALL);
+        setters()
+                .filter(setter -> !setter.isVarArgs() && types.containsKey("kepler." + nameOf(setter)))
+                .forEach(setter -> {
+                    Class<?> type = ClassUtils.resolvePrimitiveIfNecessary(setter.getParameterTypes()[0]);
+                    Class<?> expected = setter.getName().contains("Bytes")
+                            ? DataSize.class
+                            : type == Path.class ? String.class : type;
+                    assertThat(types.get("kepler." + nameOf(setter)))
+                            .as(setter.getName())
+                            .startsWith(expected.getName());
+                });
+    }
+
+    @Test
+    void theDefaultsOfTheMetadataAreTheRealOnes() throws IOException {
+        String[] defaults = metadata().stream()
+                .filter(entry -> entry.has("defaultValue"))
+                .map(entry -> text(entry, "name") + "=" + text(entry, "defaultValue"))
+                .toArray(String[]::new);
+        assertThat(options(defaults)).hasToString(options().toString());
+    }
+
+    @Test
+    void eachPropertySetsTheOptionOfItsName() {
+        String properties = """
+                label=a dataDirectory=here seeds=x:1,y:2 foundAfter=PT1S expectedNodes=2 bindHost=0.0.0.0 advertiseHost=a.example
+                httpPort=1 gossipPort=2 transferPort=3 replicationFactor=5 chunkSizeBytes=65536 inlineLimitBytes=7 zone=z weight=9
+                rebalanceBytesPerSecond=1000001 allowInsecureNetwork=true evictAfter=PT6S replaceSameLabel=false minimumOwners=4
+                conflictRetention=PT7S collectAfter=PT8S trashRetention=PT9S fsync=false network=WAN probeInterval=PT11S
+                probeTimeout=PT10S""";
+        List<String> lines = List.of(properties.split("\\s+"));
+        KeplerOptions options =
+                options(lines.stream().map(line -> "kepler." + line).toArray(String[]::new));
+        assertThat(options.toString().lines()).containsAll(lines);
+    }
+
+    @Test
+    void groupsListsAndUnitsAreRead() {
+        KeplerOptions options = options(
+                "kepler.cluster-secrets[0]=" + SECRET,
+                "kepler.cluster-secrets[1]=old" + SECRET,
+                "kepler.chunk-size-bytes=1MB",
+                "kepler.http-tls.certificate=a",
+                "kepler.http-tls.key=b",
+                "kepler.node-tls.certificate=c",
+                "kepler.node-tls.key=d",
+                "kepler.node-tls.authorities=e",
+                "kepler.http-access.auth=open",
+                "kepler.http-access.hosts=h",
+                "kepler.http-access.origins=https://o",
+                "kepler.http-access.audit-writes=true");
+        assertThat(options.clusterSecrets()).containsExactly(SECRET, "old" + SECRET);
+        assertThat(options.chunkSizeBytes()).isEqualTo(1 << 20);
+        assertThat(options.httpTls()).contains(new TlsFiles(Path.of("a"), Path.of("b"), Optional.empty()));
+        assertThat(options.nodeTls()).contains(new TlsFiles(Path.of("c"), Path.of("d"), Optional.of(Path.of("e"))));
+        assertThat(options.httpAccess())
+                .isEqualTo(new HttpAccess(
+                        Optional.of(HttpAccess.Auth.OPEN), List.of("h"), List.of("https://o"), false, true));
+    }
+
+    @Test
+    void theLabelIsTheHostNameOrElseTheNameOfTheApplication() {
+        assertThat(options("HOSTNAME=pod-1", "spring.application.name=shop", "kepler.seeds=a:1")
+                        .label())
+                .isEqualTo("pod-1");
+        assertThat(options("spring.application.name=My Shop").label()).isEqualTo("My-Shop");
+    }
+
+    @Test
+    void environmentVariablesSetPropertiesAndThoseOfKubernetesAreIgnored() {
+        MockEnvironment environment = new MockEnvironment();
+        environment
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource(
+                        StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                        Map.of(
+                                "KEPLER_PORT",
+                                "tcp://10.0.0.1:3000",
+                                "KEPLER_CLUSTER_SECRET",
+                                SECRET,
+                                "KEPLER_SEEDS",
+                                "a:1,b:2")));
+        PropertyNames.check(environment);
+        KeplerOptions options = NodeProperties.builder(new KeplerProperties(environment), environment)
+                .build();
+        assertThat(options.clusterSecret()).contains(SECRET);
+        assertThat(options.seeds()).containsExactly("a:1", "b:2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            kepler.gossip-port=70000     | kepler.gossip-port is 70000, allowed are 0 to 65535
+            kepler.weight=heavy          | kepler.weight is invalid: 'heavy' is not a whole number
+            kepler.network=moon          | 'moon' is not one of [local, lan, wan]
+            kepler.trash-retention=86400 | '86400' is not a time with a unit
+            kepler.chunk-size-bytes=4100MB | kepler.chunk-size-bytes is invalid
+            kepler.seeds=a               | kepler.seeds is invalid: seed 'a' is not host:gossip_port
+            kepler.seeds=a:1             | Set kepler.label
+            kepler.zone=${ZONE}          | kepler.zone is invalid: Could not resolve placeholder 'ZONE'
+            kepler.http-tls.key=k        | Only some of kepler.http-tls.certificate, kepler.http-tls.key are set
+            kepler.gosip-port=1          | The most similar one is kepler.gossip-port
+            kepler.data-dir=d            | The most similar one is kepler.data-directory
+            kepler.secret=s              | The most similar one is kepler.cluster-secret.
+            kepler.label[0]=a            | kepler.label[0] (
+            """)
+    void aBadPropertyIsNamed(String property, String expected) {
+        assertThatThrownBy(() -> options(property))
+                .satisfies(failure -> assertThat(Applications.analysis(failure)).contains(expected));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hush", "hush-hush-hush-hush${UNSET}", "${THE_SECRET_OF_THE_CLUSTER_hush}"})
+    void aShortSecretOrAnUnresolvedPlaceholderIsRefusedAndNotPrinted(String secret) {
+        assertThatThrownBy(() -> options("kepler.cluster-secret=" + secret))
+                .satisfies(failure -> assertThat(Throwables.getStackTraceAsString(failure))
+                        .contains("kepler.cluster-secret is invalid")
+                        .doesNotContain("hush"));
+    }
+}
