@@ -104,6 +104,7 @@ class KeplerTestClusterTest {
     }
 
     @Test
+    @Tag("long")
     void aFileSurvivesTheWipeOfEveryNodeInTurn() throws Exception {
         NodeId id = cluster.node(0).id();
         bucket.put("a", CHUNKED);
