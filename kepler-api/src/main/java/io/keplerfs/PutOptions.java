@@ -137,7 +137,7 @@ public final class PutOptions {
      * a day. A {@link Durability#FAST} write can happen again if the file was written more than 64 times in between.
      *
      * <p>The owners of a file remember at least its last 16 writes. If there were more since the
-     * {@linkplain VersionId#notBeforeMillis time in the id}, the retry may end with another
+     * {@linkplain VersionId#notBeforeMillis time in the id}, or if a put without a condition has followed, the retry may end with another
      * {@link IndeterminateException}. Then read the file to see what it holds.
      *
      * @param sentId the id of the first attempt

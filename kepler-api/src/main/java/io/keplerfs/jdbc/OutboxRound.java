@@ -1,9 +1,11 @@
 package io.keplerfs.jdbc;
 
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.jdbc.OutboxTable.Row;
@@ -31,8 +33,11 @@ final class OutboxRound {
     /** Files with a row that is not complete. Their later rows wait. */
     private final Set<String> waiting = new HashSet<>();
 
-    /** Rows whose upload or bucket is gone, by file. Each stays until a later row replaces it, or an operator deletes it. */
-    private final Map<String, Row> lost = new HashMap<>();
+    /**
+     * Rows that may never be completed, by file: the upload or bucket is gone, or the cluster cannot tell whether it has written the
+     * file. Each stays until a later row replaces it, or an operator deletes it.
+     */
+    private final Map<String, Row> stuck = new HashMap<>();
 
     private final Map<Row, KeplerException> failures = new LinkedHashMap<>();
 
@@ -66,27 +71,44 @@ final class OutboxRound {
     }
 
     private void complete(Row row) throws SQLException {
-        Row replaced = lost.remove(row.file());
-        if (replaced != null) {
-            table.delete(replaced);
-            failures.remove(replaced);
-        }
         try {
-            complete(cluster.bucket(row.bucket()).partUploads().get(row.key(), row.uploadId()));
+            dropStuckRowOf(row.file());
+            complete(uploadOf(row));
             table.delete(row);
-        } catch (NotFoundException gone) {
-            lost.put(row.file(), row);
-            failures.put(
-                    row,
-                    new NotFoundException(
-                            "row " + row.id() + " of kepler_outbox cannot become the file " + row.file() + ": "
-                                    + gone.getMessage()
-                                    + ". Create a missing bucket, or put the file again, or delete the row",
-                            gone));
+        } catch (NotFoundException | IndeterminateException mayNeverEnd) {
+            stuck.put(row.file(), row);
+            failures.put(row, explain(row, mayNeverEnd));
         } catch (KeplerException failure) {
             waiting.add(row.file());
             failures.put(row, failure);
         }
+    }
+
+    private PartUpload uploadOf(Row row) {
+        return cluster.bucket(row.bucket()).partUploads().get(row.key(), row.uploadId());
+    }
+
+    /** The abort makes sure that the old row cannot write the file after the row that replaces it. */
+    private void dropStuckRowOf(String file) throws KeplerException, SQLException {
+        Row old = stuck.remove(file);
+        if (old == null) {
+            return;
+        }
+        try {
+            uploadOf(old).abort();
+        } catch (PreconditionFailedException completedMeanwhile) {
+            // Then it has written the file already, and will not do so again.
+        }
+        table.delete(old);
+        failures.remove(old);
+    }
+
+    private static KeplerException explain(Row row, KeplerException failure) {
+        String message = "row " + row.id() + " of kepler_outbox has not become the file " + row.file()
+                + ". If that stays so, put the file again or delete the row. The reason: " + failure.getMessage();
+        return failure instanceof IndeterminateException inDoubt
+                ? new IndeterminateException(message, inDoubt.version(), failure)
+                : new NotFoundException(message, failure);
     }
 
     /** A call fails if another instance completes the upload at the same time. The second call waits for that one. */

@@ -4,18 +4,28 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.RETURNS_DEEP_STUBS;
+import static org.mockito.Mockito.doThrow;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.jdbc.OutboxTable.Row;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -179,6 +189,28 @@ class KeplerOutboxTest {
         outbox.flush();
         assertThat(outbox.pending()).isZero();
         assertThat(bucket.get("lost")).asString(UTF_8).isEqualTo("again");
+    }
+
+    @Test
+    void aRowWhoseOutcomeStaysUnknownIsAbortedBeforeALaterOneIsCompleted() throws Exception {
+        commitAndDie("42.pdf", "in doubt", "later");
+        Row first = table.between(0, table.highestId()).get(0);
+        PartUpload inDoubt =
+                mock(PartUpload.class, delegatesTo(bucket.partUploads().get("42.pdf", first.uploadId())));
+        doThrow(new IndeterminateException("unknown", VersionId.NONE))
+                .when(inDoubt)
+                .complete(any());
+        KeplerCluster cluster = mock(KeplerCluster.class, RETURNS_DEEP_STUBS);
+        when(cluster.bucket(any()).partUploads().get(any(), any()))
+                .thenAnswer(call -> first.uploadId().equals(call.getArgument(1))
+                        ? inDoubt
+                        : bucket.partUploads().get("42.pdf", call.getArgument(1)));
+
+        new OutboxRound(table, cluster, row -> true).run(table.highestId(), () -> false);
+
+        assertThat(bucket.get("42.pdf")).asString(UTF_8).isEqualTo("later");
+        assertThat(bucket.partUploads().list("")).isEmpty();
+        assertThat(table.count()).isZero();
     }
 
     @Test

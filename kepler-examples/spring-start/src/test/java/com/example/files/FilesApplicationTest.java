@@ -94,7 +94,8 @@ class FilesApplicationTest {
         assertThat(file.header("Content-Type")).isEqualTo("application/json");
         assertThat(file.header("Content-Length")).isEqualTo("10");
         assertThat(file.header("Content-Security-Policy")).isEqualTo("sandbox");
-        assertThat(caller.call("HEAD", "/files/a.json", "").header("Content-Length")).isEqualTo("10");
+        assertThat(caller.call("HEAD", "/files/a.json", "").header("Content-Length"))
+                .isEqualTo("10");
     }
 
     @Test
@@ -117,7 +118,8 @@ class FilesApplicationTest {
     @Test
     void conditionsAreChecked() throws Exception {
         assertThat(caller.get("/files/a.json", "If-None-Match", etag).status()).isEqualTo(304);
-        assertThat(caller.get("/files/a.json", "If-Match", "\"older\"").status()).isEqualTo(412);
+        assertThat(caller.get("/files/a.json", "If-Match", "\"older\"").status())
+                .isEqualTo(412);
     }
 
     @Test
@@ -137,7 +139,8 @@ class FilesApplicationTest {
 
     @Test
     void theProbesFollowTheNode(@Autowired KeplerNode node) throws Exception {
-        await().atMost(Duration.ofSeconds(30)).until(() -> caller.get("/actuator/health").status() == 200);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> caller.get("/actuator/health").status() == 200);
         assertThat(caller.get("/actuator/health").body()).contains("\"kepler\"", "\"owners\":1");
         assertThat(caller.get("/actuator/health/liveness").body()).contains("\"ping\"", "\"keplerLiveness\"");
         assertThat(caller.get("/actuator/health/readiness").body()).isEqualTo("{\"status\":\"UP\"}");
@@ -154,8 +157,12 @@ class FilesApplicationTest {
 
     @Test
     void theActuatorShowsNoSecret() throws Exception {
-        assertThat(caller.get("/actuator/env").body()).contains("kepler.cluster-secret").doesNotContain(SECRET);
-        assertThat(caller.get("/actuator/configprops").body()).contains("contexts").doesNotContain(SECRET);
+        assertThat(caller.get("/actuator/env").body())
+                .contains("kepler.cluster-secret")
+                .doesNotContain(SECRET);
+        assertThat(caller.get("/actuator/configprops").body())
+                .contains("contexts")
+                .doesNotContain(SECRET);
     }
 
     @Test

@@ -40,7 +40,8 @@ class WebFluxTest {
     record ReactiveController(KeplerTemplate kepler) {
         @GetMapping("/reactive/{name}")
         Mono<ResponseEntity<Resource>> serve(@PathVariable String name, ServerHttpRequest request) {
-            RequestEntity<Void> entity = new RequestEntity<>(request.getHeaders(), request.getMethod(), request.getURI());
+            RequestEntity<Void> entity =
+                    new RequestEntity<>(request.getHeaders(), request.getMethod(), request.getURI());
             return Mono.fromCallable(() -> kepler.respond(kepler.bucket("files"), name, entity))
                     .subscribeOn(BLOCKING);
         }
@@ -53,9 +54,11 @@ class WebFluxTest {
 
         assertThat(caller.get("/reactive/a").body()).isEqualTo("0123456789");
         assertThat(caller.get("/reactive/a", "Range", "bytes=2-4").body()).isEqualTo("234");
-        assertThat(caller.call("HEAD", "/reactive/a", "").header("Content-Length")).isEqualTo("10");
+        assertThat(caller.call("HEAD", "/reactive/a", "").header("Content-Length"))
+                .isEqualTo("10");
         assertThat(caller.get("/reactive/missing").body()).contains("The file does not exist.");
-        await().atMost(Duration.ofSeconds(30)).until(() -> caller.get("/actuator/health").status() == 200);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> caller.get("/actuator/health").status() == 200);
         assertThat(caller.get("/actuator/health/readiness").status()).isEqualTo(404);
     }
 }
