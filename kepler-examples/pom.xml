@@ -81,6 +81,7 @@
               <outputName>kepler.cdx</outputName>
               <outputDirectory>${project.build.outputDirectory}/META-INF/sbom</outputDirectory>
               <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
             </configuration>
           </execution>
         </executions>
