@@ -82,6 +82,8 @@
     <skipAnalysis>false</skipAnalysis>
     <lint.extra/>
     <surefire.jvm.extra/>
+    <!-- The normal tests end before the optimising compiler has paid off. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
@@ -141,6 +143,7 @@
                          includeantruntime="false" fork="true">
                     <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile${lint.extra}"/>
                     <compilerarg value="-Werror"/>
+                    <compilerarg value="-J-XX:TieredStopAtLevel=1"/>
                     <compilerarg value="-processorpath"/>
                     <compilerarg pathref="maven.plugin.classpath"/>
                     <compilerarg value="-XDcompilePolicy=simple"/>
@@ -192,7 +195,7 @@
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
           <forkCount>${surefire.forks}</forkCount>
-          <argLine>-XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>${test.jit} -XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
           <systemPropertyVariables><seeds.times>${seeds.times}</seeds.times></systemPropertyVariables>
         </configuration>
       </plugin>
@@ -206,7 +209,7 @@
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <forkCount>2</forkCount>
-          <argLine>-XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>${test.jit} -XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
@@ -288,6 +291,7 @@
         <test.groups>long | seeds</test.groups>
         <test.excluded.groups/>
         <seeds.times>10</seeds.times>
+        <test.jit/>
       </properties>
     </profile>
     <profile>
@@ -297,6 +301,7 @@
         <surefire.includes>**/*Figures.java</surefire.includes>
         <surefire.excludes>**/*IT.java</surefire.excludes>
         <surefire.forks>1</surefire.forks>
+        <test.jit/>
         <!-- 10,000 members that each know 10,000, and hundreds of seeds that run for hours. -->
         <surefire.jvm.extra>-Xmx12g -Djunit.jupiter.execution.timeout.mode=disabled</surefire.jvm.extra>
       </properties>
