@@ -2,6 +2,7 @@ package io.keplerfs.examples.web;
 
 import io.keplerfs.KeplerNode;
 import jakarta.servlet.Filter;
+import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -12,6 +13,20 @@ import org.springframework.context.annotation.Bean;
 public class AlbumApplication {
     public static void main(String[] args) {
         SpringApplication.run(AlbumApplication.class, args);
+    }
+
+    /** A form on any web page can send a POST. Browsers tell where it comes from, and other programs send no such header. */
+    @Bean
+    Filter refuseOtherSites() {
+        return (request, response, chain) -> {
+            HttpServletRequest http = (HttpServletRequest) request;
+            String site = http.getHeader("Sec-Fetch-Site");
+            if (http.getMethod().equals("POST") && site != null && !site.equals("same-origin")) {
+                ((HttpServletResponse) response).sendError(HttpServletResponse.SC_FORBIDDEN);
+            } else {
+                chain.doFilter(request, response);
+            }
+        };
     }
 
     /** Names the instance in every response, so that the page can show who answered. */

@@ -6,7 +6,6 @@ import java.util.Iterator;
 import java.util.Locale;
 import java.util.Set;
 import javax.imageio.ImageIO;
-import javax.imageio.ImageReadParam;
 import javax.imageio.ImageReader;
 import javax.imageio.stream.ImageInputStream;
 import javax.imageio.stream.MemoryCacheImageInputStream;
@@ -14,18 +13,16 @@ import org.springframework.core.io.InputStreamSource;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Decodes an upload to find out if it is a picture. Its name and its declared type prove nothing. */
+/**
+ * Reads the header of an upload to find out if it is a picture. Its name and its declared type prove nothing. It decodes no pixel,
+ * because a JPEG of a few hundred bytes can take minutes and a gigabyte.
+ */
 final class ImageCheck {
     /** What both the JDK and browsers can read. */
     private static final Set<String> FORMATS = Set.of("jpeg", "png", "gif");
 
-    /** A small file can claim a size that takes minutes to decode, or a row that fills the heap. */
+    /** A small file can claim a size that fills the memory of a browser. */
     private static final long MAX_PIXELS = 120_000_000;
-
-    private static final int MAX_SIDE_PIXELS = 30_000;
-
-    /** Only every 16th pixel of every 16th row is kept in memory. */
-    private static final int SAMPLING = 16;
 
     private ImageCheck() {}
 
@@ -37,7 +34,7 @@ final class ImageCheck {
                 ImageReader reader = readers.next();
                 String format = reader.getFormatName().toLowerCase(Locale.ROOT);
                 if (FORMATS.contains(format)) {
-                    decode(reader, image);
+                    checkSize(reader, image);
                     return "image/" + format;
                 }
             }
@@ -45,17 +42,12 @@ final class ImageCheck {
         throw new ResponseStatusException(HttpStatus.UNSUPPORTED_MEDIA_TYPE, "This is no JPEG, PNG or GIF picture.");
     }
 
-    private static void decode(ImageReader reader, ImageInputStream image) {
+    private static void checkSize(ImageReader reader, ImageInputStream image) {
         try {
             reader.setInput(image, true, true);
-            long width = reader.getWidth(0);
-            long height = reader.getHeight(0);
-            if (width * height > MAX_PIXELS || Math.max(width, height) > MAX_SIDE_PIXELS) {
+            if ((long) reader.getWidth(0) * reader.getHeight(0) > MAX_PIXELS) {
                 throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "This picture has too many pixels.");
             }
-            ImageReadParam sampled = reader.getDefaultReadParam();
-            sampled.setSourceSubsampling(SAMPLING, SAMPLING, 0, 0);
-            reader.read(0, sampled);
         } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "This picture is damaged.", damaged);
         } finally {

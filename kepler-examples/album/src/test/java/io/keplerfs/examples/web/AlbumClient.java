@@ -31,11 +31,17 @@ public record AlbumClient(String host, int port, Duration timeout) {
 
     /** Always claims that the content is a PNG. */
     public HttpResponse<byte[]> upload(String name, byte[] content) throws IOException, InterruptedException {
+        return upload(name, content, "same-origin");
+    }
+
+    /** @param site where a browser says that the page is from */
+    HttpResponse<byte[]> upload(String name, byte[] content, String site) throws IOException, InterruptedException {
         String head = "--next-part\r\nContent-Disposition: form-data; name=\"file\"; filename=\"" + name
                 + "\"\r\nContent-Type: image/png\r\n\r\n";
         List<byte[]> body = List.of(head.getBytes(UTF_8), content, "\r\n--next-part--\r\n".getBytes(UTF_8));
         return send(request("/pictures")
                 .header("Content-Type", "multipart/form-data; boundary=next-part")
+                .header("Sec-Fetch-Site", site)
                 .POST(BodyPublishers.ofByteArrays(body)));
     }
 

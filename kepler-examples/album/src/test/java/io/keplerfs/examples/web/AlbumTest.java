@@ -79,9 +79,17 @@ class AlbumTest {
         assertThat(text(album.upload("refused.png", "<svg onload='alert(1)'/>".getBytes(UTF_8))))
                 .contains("no JPEG");
         assertThat(text(album.upload("refused.png", new byte[0]))).contains("no JPEG");
-        assertThat(text(album.upload("refused.png", Arrays.copyOf(png, 1000)))).contains("damaged");
+        assertThat(text(album.upload("refused.png", Arrays.copyOf(png, 20)))).contains("damaged");
         assertThat(text(album.upload("refused.png", huge))).contains("too many pixels");
         assertThat(text(album.get("/pictures"))).doesNotContain("refused");
+    }
+
+    @Test
+    void thePageOfAnotherSiteCannotUpload() throws Exception {
+        byte[] png = picture("png", 1, 1);
+
+        assertThat(album.upload("foreign", png, "cross-site").statusCode()).isEqualTo(403);
+        assertThat(album.upload("foreign", png, "same-site").statusCode()).isEqualTo(403);
     }
 
     @Test
