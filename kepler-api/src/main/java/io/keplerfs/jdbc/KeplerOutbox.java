@@ -1,13 +1,14 @@
 package io.keplerfs.jdbc;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -33,10 +34,12 @@ import javax.sql.DataSource;
 public final class KeplerOutbox implements AutoCloseable {
     private final String writer = UUID.randomUUID().toString();
     private final OutboxTable table;
+    private final KeplerCluster cluster;
     private final OutboxRelay relay;
 
     private KeplerOutbox(OutboxTable table, KeplerCluster cluster) {
         this.table = table;
+        this.cluster = cluster;
         this.relay = new OutboxRelay(table, cluster, writer);
     }
 
@@ -63,14 +66,14 @@ public final class KeplerOutbox implements AutoCloseable {
     }
 
     /** As {@link #put(Connection, Bucket, String, InputStream, PutOptions)}, with {@link PutOptions#defaults()}. */
-    public void put(Connection transaction, Bucket bucket, String key, InputStream content)
-            throws IOException, SQLException {
+    public void put(Connection transaction, Bucket bucket, String key, InputStream content) {
         put(transaction, bucket, key, content, PutOptions.defaults());
     }
 
     /**
      * Stores the content now, and makes it the file when the transaction has committed. The stream is read to its end and not closed.
-     * If the call fails, roll the transaction back.
+     * If the call fails, roll the transaction back. Its exceptions are unchecked, because {@code @Transactional} commits after a checked
+     * one.
      *
      * <p>Puts of one key take effect in the order of their calls, if each transaction has ended before the next call. To be sure of
      * that, change or lock your own row first.
@@ -78,15 +81,27 @@ public final class KeplerOutbox implements AutoCloseable {
      * @param transaction a connection to the database of this outbox, without auto-commit
      * @param bucket a bucket of the cluster of this outbox
      * @param options content type, metadata, timeout and progress
-     * @throws InvalidRequestException with auto-commit, and for a condition or fencing token, which could refuse the file after the
+     * @throws UncheckedIOException if the stream, the cluster or the database fails. A {@link KeplerException} is its cause
+     * @throws IllegalArgumentException with auto-commit, and for a condition or fencing token, which could refuse the file after the
      *     commit
      */
-    public void put(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options)
+    public void put(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options) {
+        try {
+            store(transaction, bucket, key, Objects.requireNonNull(content, "content"), options);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        } catch (SQLException failure) {
+            throw new UncheckedIOException(
+                    new IOException("cannot insert into kepler_outbox: " + failure.getMessage(), failure));
+        }
+    }
+
+    private void store(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options)
             throws IOException, SQLException {
-        Objects.requireNonNull(content, "content");
         check(transaction, options);
         PartUpload upload = bucket.beginParts(key, options);
         try {
+            requireOwnCluster(bucket, key, upload);
             upload.put(1, content, options);
         } catch (IOException | RuntimeException failure) {
             abort(upload, failure);
@@ -96,19 +111,29 @@ public final class KeplerOutbox implements AutoCloseable {
         relay.expectCommit();
     }
 
-    private void check(Connection transaction, PutOptions options) throws InvalidRequestException, SQLException {
+    private void check(Connection transaction, PutOptions options) throws SQLException {
         if (relay.isStopped()) {
             throw new IllegalStateException("the outbox is closed");
         } else if (transaction.getAutoCommit()) {
-            throw new InvalidRequestException(
+            throw new IllegalArgumentException(
                     "the connection has auto-commit on, so there is no transaction to join."
                             + " Call setAutoCommit(false), or in Spring use DataSourceUtils.getConnection within @Transactional");
         } else if (options.ifMatch().isPresent()
                 || options.onlyIfAbsent()
                 || options.fencingToken().isPresent()) {
-            throw new InvalidRequestException(
+            throw new IllegalArgumentException(
                     "a put of an outbox cannot have a condition or a fencing token, because it"
                             + " would be checked after the commit. Let the database decide, for example with a unique key");
+        }
+    }
+
+    /** A bucket does not tell its cluster, but only that one knows the upload. */
+    private void requireOwnCluster(Bucket bucket, String key, PartUpload upload) throws KeplerException {
+        try {
+            cluster.bucket(bucket.name()).partUploads().get(key, upload.id()).info();
+        } catch (NotFoundException unknown) {
+            throw new IllegalArgumentException(
+                    "the bucket " + bucket.name() + " is not of the cluster of this outbox", unknown);
         }
     }
 
@@ -121,12 +146,14 @@ public final class KeplerOutbox implements AutoCloseable {
     }
 
     /**
-     * Waits until the files of all committed transactions have appeared. Call it after a commit to read the file at once.
+     * Waits until the files of all committed transactions have appeared. Call it after a commit to read the file at once. Return
+     * your connection to the pool first, because the outbox needs one.
      *
-     * @throws KeplerException if an upload could not be completed. The others were tried, and the outbox tries this one again
+     * @return false if rows stay behind, for example because their bucket is gone. The log names them
+     * @throws KeplerException if the cluster has failed. The outbox tries again
      */
-    public void flush() throws KeplerException, SQLException, InterruptedException {
-        relay.flush();
+    public boolean flush() throws KeplerException, SQLException, InterruptedException {
+        return relay.flush();
     }
 
     /** Counts the committed puts of all instances whose files have not appeared yet. Raise an alarm if it stays above 0. */

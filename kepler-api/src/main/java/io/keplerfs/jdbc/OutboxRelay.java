@@ -35,7 +35,7 @@ final class OutboxRelay {
     private final KeplerCluster cluster;
     private final String writer;
     private final Thread thread = new Thread(this::run, "kepler-outbox");
-    private final BlockingQueue<CompletableFuture<Void>> flushes = new LinkedBlockingQueue<>();
+    private final BlockingQueue<CompletableFuture<Boolean>> flushes = new LinkedBlockingQueue<>();
 
     /** Wakes the thread. */
     private final Semaphore calls = new Semaphore(0);
@@ -64,15 +64,15 @@ final class OutboxRelay {
     }
 
     /** The thread of the relay does the work, because a data source may give the caller the connection of its open transaction. */
-    void flush() throws KeplerException, SQLException, InterruptedException {
-        CompletableFuture<Void> flushed = new CompletableFuture<>();
+    boolean flush() throws KeplerException, SQLException, InterruptedException {
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
         flushes.add(flushed);
         calls.release();
         if (stopped) {
             refuseFlushes();
         }
         try {
-            flushed.get();
+            return flushed.get();
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof KeplerException outcome) {
                 throw outcome;
@@ -105,24 +105,25 @@ final class OutboxRelay {
         }
     }
 
-    /** Returns whether all due rows were completed. */
+    /** Returns false if the database or the cluster has failed. */
     private boolean round() {
-        List<CompletableFuture<Void>> waiting = new ArrayList<>();
+        List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
         flushes.drainTo(waiting);
         try {
             long highest = table.highestId();
             mark(highest);
             Predicate<Row> isDue = row -> !waiting.isEmpty() || row.writer().equals(writer) || row.id() <= overdueUpTo;
-            new OutboxRound(table, cluster, isDue).run(highest, this::isStopped);
+            List<String> stuck = new OutboxRound(table, cluster, isDue).run(highest, this::isStopped);
+            stuck.stream().findFirst().ifPresent(this::warn);
             if (stopped) {
                 flushes.addAll(waiting);
             } else {
-                waiting.forEach(flush -> flush.complete(null));
+                waiting.forEach(flush -> flush.complete(stuck.isEmpty()));
             }
             return true;
         } catch (KeplerException | SQLException | RuntimeException | Error failure) {
             waiting.forEach(flush -> flush.completeExceptionally(failure));
-            warn(failure);
+            warn("the outbox has failed and tries again. Files may be waiting: " + failure);
             return false;
         }
     }
@@ -135,10 +136,10 @@ final class OutboxRelay {
         }
     }
 
-    private void warn(Throwable failure) {
+    private void warn(String problem) {
         if (!stopped && System.nanoTime() - warnedNanos >= WARN_EVERY.toNanos()) {
             warnedNanos = System.nanoTime();
-            log.log(Level.WARNING, "the outbox has failed and tries again. Files may be waiting: " + failure);
+            log.log(Level.WARNING, problem.replaceAll("\\R|\\p{Cc}", " ")); // a key may have line breaks
         }
     }
 

@@ -1,6 +1,7 @@
 package io.keplerfs.jdbc;
 
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Goes through the outbox table once, completes the uploads and deletes their rows. Used once, by one thread.
@@ -39,7 +41,8 @@ final class OutboxRound {
      */
     private final Map<String, Row> stuck = new HashMap<>();
 
-    private final Map<Row, KeplerException> failures = new LinkedHashMap<>();
+    private final Map<Row, String> whyStuck = new LinkedHashMap<>();
+    private @Nullable KeplerException outage;
 
     OutboxRound(OutboxTable table, KeplerCluster cluster, Predicate<Row> isDue) {
         this.table = table;
@@ -50,9 +53,10 @@ final class OutboxRound {
     /**
      * @param highestId read before this call. Without it, a later page could show a row whose predecessor was committed only after
      *     the page before was read
-     * @throws KeplerException the first failure, after all rows were tried
+     * @return what an operator must know of each stuck row
+     * @throws KeplerException if the cluster has failed for a row. The others were tried
      */
-    void run(long highestId, BooleanSupplier stop) throws KeplerException, SQLException {
+    List<String> run(long highestId, BooleanSupplier stop) throws KeplerException, SQLException {
         long done = 0;
         while (done < highestId && !stop.getAsBoolean()) {
             List<Row> rows = table.between(done, highestId);
@@ -65,9 +69,10 @@ final class OutboxRound {
             }
             done = rows.isEmpty() ? highestId : rows.get(rows.size() - 1).id();
         }
-        if (!failures.isEmpty()) {
-            throw failures.values().iterator().next();
+        if (outage != null) {
+            throw outage;
         }
+        return List.copyOf(whyStuck.values());
     }
 
     private void complete(Row row) throws SQLException {
@@ -75,12 +80,16 @@ final class OutboxRound {
             dropStuckRowOf(row.file());
             complete(uploadOf(row));
             table.delete(row);
-        } catch (NotFoundException | IndeterminateException mayNeverEnd) {
+        } catch (NotFoundException | InvalidRequestException | IndeterminateException mayNeverEnd) {
             stuck.put(row.file(), row);
-            failures.put(row, explain(row, mayNeverEnd));
+            whyStuck.put(
+                    row,
+                    "row " + row.id() + " of kepler_outbox has not become the file " + row.file()
+                            + ". If that stays so, put the file again or delete the row. The reason: "
+                            + mayNeverEnd.getMessage());
         } catch (KeplerException failure) {
             waiting.add(row.file());
-            failures.put(row, failure);
+            outage = failure;
         }
     }
 
@@ -96,19 +105,11 @@ final class OutboxRound {
         }
         try {
             uploadOf(old).abort();
-        } catch (PreconditionFailedException completedMeanwhile) {
-            // Then it has written the file already, and will not do so again.
+        } catch (PreconditionFailedException | InvalidRequestException completeOrDamaged) {
+            // Neither can write the file any more.
         }
         table.delete(old);
-        failures.remove(old);
-    }
-
-    private static KeplerException explain(Row row, KeplerException failure) {
-        String message = "row " + row.id() + " of kepler_outbox has not become the file " + row.file()
-                + ". If that stays so, put the file again or delete the row. The reason: " + failure.getMessage();
-        return failure instanceof IndeterminateException inDoubt
-                ? new IndeterminateException(message, inDoubt.version(), failure)
-                : new NotFoundException(message, failure);
+        whyStuck.remove(old);
     }
 
     /** A call fails if another instance completes the upload at the same time. The second call waits for that one. */

@@ -115,13 +115,22 @@ record OutboxTable(DataSource database) {
             List<Row> rows = new ArrayList<>();
             try (ResultSet found = statement.executeQuery()) {
                 while (found.next()) {
-                    String key = URLDecoder.decode(found.getString(3), UTF_8);
+                    String key = decode(found.getString(3));
                     rows.add(
                             new Row(found.getLong(1), found.getString(2), key, found.getString(4), found.getString(5)));
                 }
             }
             return rows;
         });
+    }
+
+    /** A key that was damaged by hand names no upload. So its row is reported, and holds up no other. */
+    private static String decode(String stored) {
+        try {
+            return URLDecoder.decode(stored, UTF_8);
+        } catch (IllegalArgumentException damaged) {
+            return stored;
+        }
     }
 
     void delete(Row row) throws SQLException {

@@ -16,11 +16,9 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.IndeterminateException;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
@@ -29,9 +27,11 @@ import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -96,8 +96,8 @@ class KeplerOutboxTest {
         transaction.commit();
     }
 
-    private void round(Predicate<Row> isDue) throws Exception {
-        new OutboxRound(table, node.cluster(), isDue).run(table.highestId(), () -> false);
+    private List<String> round(Predicate<Row> isDue) throws Exception {
+        return new OutboxRound(table, node.cluster(), isDue).run(table.highestId(), () -> false);
     }
 
     @Test
@@ -177,16 +177,14 @@ class KeplerOutboxTest {
         outbox.put(transaction, bucket, "other", text("other"));
         transaction.commit();
 
-        assertThatThrownBy(outbox::flush)
-                .isInstanceOf(NotFoundException.class)
-                .hasMessageContaining("kepler_outbox")
-                .hasMessageContaining("/lost");
+        assertThat(outbox.flush()).isFalse();
+        assertThat(round(any -> true)).singleElement().asString().contains("kepler_outbox", "/lost");
         assertThat(bucket.find("other")).isPresent();
         assertThat(outbox.pending()).isOne();
 
         outbox.put(transaction, bucket, "lost", text("again"));
         transaction.commit();
-        outbox.flush();
+        assertThat(outbox.flush()).isTrue();
         assertThat(outbox.pending()).isZero();
         assertThat(bucket.get("lost")).asString(UTF_8).isEqualTo("again");
     }
@@ -214,12 +212,26 @@ class KeplerOutboxTest {
     }
 
     @Test
+    void aDamagedRowHoldsUpNoOther() throws Exception {
+        transaction
+                .createStatement()
+                .execute(
+                        "INSERT INTO kepler_outbox (bucket, file_key, upload_id, writer) VALUES ('?', '%zz', '?', '?')");
+        outbox.put(transaction, bucket, "other", text("other"));
+        transaction.commit();
+
+        assertThat(outbox.flush()).isFalse();
+        assertThat(bucket.find("other")).isPresent();
+    }
+
+    @Test
     void aBrokenStreamLeavesNeitherRowNorUpload() throws Exception {
         InputStream broken = InputStream.nullInputStream();
         broken.close();
 
         assertThatThrownBy(() -> outbox.put(transaction, bucket, "42.pdf", broken))
-                .isInstanceOf(IOException.class);
+                .as("@Transactional commits after a checked exception")
+                .isInstanceOf(UncheckedIOException.class);
 
         transaction.commit();
         assertThat(outbox.pending()).isZero();
@@ -227,9 +239,20 @@ class KeplerOutboxTest {
     }
 
     @Test
+    void aBucketOfAnotherClusterIsRefused() throws Exception {
+        try (KeplerNode other = KeplerNode.start(
+                KeplerOptions.inMemory("other", InMemoryNetwork.create()).build())) {
+            Bucket namesake = other.cluster().createBucket(bucket.name());
+
+            assertThatThrownBy(() -> outbox.put(transaction, namesake, "a", text("")))
+                    .hasMessageContaining("not of the cluster");
+        }
+    }
+
+    @Test
     void wrongUseIsRefused() throws Exception {
         assertThatThrownBy(() -> outbox.put(transaction, bucket, "a", text(""), PutOptions.ifAbsent()))
-                .isInstanceOf(InvalidRequestException.class)
+                .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("condition");
         try (Connection plain = database.getConnection()) {
             assertThatThrownBy(() -> outbox.put(plain, bucket, "a", text(""))).hasMessageContaining("auto-commit");
