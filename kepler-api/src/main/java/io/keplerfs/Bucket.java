@@ -326,8 +326,9 @@ public interface Bucket {
      *   <li>Each change arrives at least once. The changes of one key arrive in the order of its versions. A version that was
      *       replaced before the subscriber asked for it is left out.
      *   <li>Each subscriber has a daemon thread of its own, and may block on it. The feed never completes: cancel it.
-     *   <li>The feed waits while the cluster is unavailable. It ends with {@code onError} for the other exceptions of {@link
-     *       #changePage}, and when its node or client is closed.
+     *   <li>The feed waits while the cluster is unavailable. Without a cursor, it also waits until the bucket exists. It ends with
+     *       {@code onError} for the other exceptions of {@link #changePage}, if {@code onNext} throws, and when its node or client is
+     *       closed.
      * </ul>
      *
      * @param cursor the {@link Change#cursor} of the last change that was handled, also through another node. Without one, the feed

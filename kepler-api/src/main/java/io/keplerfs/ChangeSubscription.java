@@ -93,18 +93,20 @@ final class ChangeSubscription implements Flow.Subscription {
         return Duration.ofMillis(Math.min(2 * pause.toMillis(), LONGEST_PAUSE.toMillis()));
     }
 
-    /** Asks until the cluster answers. */
+    /** Asks until the cluster answers. A new feed also waits for its bucket, which a starting application may be about to create. */
     private ChangePage nextPage(Optional<String> cursor) throws KeplerException, InterruptedException {
         for (boolean first = true; ; first = false) {
             try {
                 return bucket.changePage(cursor);
-            } catch (UnavailableException outage) {
-                if (outage.isClosed() || isCancelled() || Thread.currentThread().isInterrupted()) {
-                    throw outage;
+            } catch (UnavailableException | NotFoundException problem) {
+                boolean mayPass =
+                        problem instanceof UnavailableException outage ? !outage.isClosed() : cursor.isEmpty();
+                if (!mayPass || isCancelled() || Thread.currentThread().isInterrupted()) {
+                    throw problem;
                 } else if (first) {
-                    log.log(Level.WARNING, "the change feed of " + bucket.name() + " waits: " + outage.getMessage());
+                    log.log(Level.WARNING, "the change feed of " + bucket.name() + " waits: " + problem.getMessage());
                 }
-                pause(outage.retryAfter());
+                pause(LONGEST_PAUSE);
             }
         }
     }

@@ -118,14 +118,16 @@ public abstract class ChangesContract extends JoinContract {
         write("b");
         try (Listener feed = Listener.of(bucket, Optional.empty(), 1)) {
             assertThat(feed.next().key()).isEqualTo("a");
-            Awaitility.await().until(() -> threadOfFeed().orElseThrow().getState() == Thread.State.WAITING);
+            Awaitility.await()
+                    .atMost(30, SECONDS)
+                    .until(() -> threadOfFeed().orElseThrow().getState() == Thread.State.WAITING);
             assertThat(feed.changes).isEmpty();
 
             feed.subscription.request(Long.MAX_VALUE);
             feed.subscription.request(Long.MAX_VALUE);
             assertThat(feed.next().key()).isEqualTo("b");
         }
-        Awaitility.await().until(() -> threadOfFeed().isEmpty());
+        Awaitility.await().atMost(30, SECONDS).until(() -> threadOfFeed().isEmpty());
     }
 
     private Optional<Thread> threadOfFeed() {
@@ -140,10 +142,20 @@ public abstract class ChangesContract extends JoinContract {
     }
 
     @Test
-    void theFeedOfAMissingBucketEndsWithAnError() throws Exception {
-        assertThat(Listener.of(cluster().bucket("never-made"), Optional.empty(), 1)
-                        .error())
-                .isInstanceOf(NotFoundException.class);
+    void aNewFeedWaitsForItsBucketAndEndsWithIt() throws Exception {
+        cluster().deleteBucket(bucket.name());
+        try (Listener feed = Listener.of(bucket, Optional.empty(), Long.MAX_VALUE)) {
+            Awaitility.await()
+                    .atMost(30, SECONDS)
+                    .until(() -> threadOfFeed().orElseThrow().getState() == Thread.State.TIMED_WAITING);
+            cluster().createBucket(bucket.name());
+            write("a");
+            assertThat(feed.next().key()).isEqualTo("a");
+
+            bucket.delete("a");
+            cluster().deleteBucket(bucket.name());
+            assertThat(feed.error()).isInstanceOf(NotFoundException.class);
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
@@ -30,6 +31,7 @@ class RegisterCodecTest {
             new RegisterRequest.Prepare(6, KEY, BALLOT, ID),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, new Ballot(BALLOT.time() + 1, BALLOT.node())),
             new RegisterRequest.Query(6, KEY, true),
+            new RegisterRequest.StampedAfter(6, "photos", 99),
             new RegisterRequest.ListKeys(6, "photos", List.of(0, 300), new Fold("k", "/"), "kö", 1000, true, List.of()),
             new RegisterRequest.ListKeys(
                     6, "photos", List.of(0, 300), new Fold("", ""), "", 2, false, List.of("a", "b")));
@@ -41,6 +43,7 @@ class RegisterCodecTest {
             new RegisterAnswer.Stale(4),
             new RegisterAnswer.Behind(4),
             new RegisterAnswer.Unfit("why"),
+            new RegisterAnswer.Stamped(List.of(new StampedRegister(KEY, BALLOT, 99))),
             new RegisterAnswer.Found(BALLOT, false, true, BYTES),
             new RegisterAnswer.Found(BALLOT, true, false, new byte[0]),
             new RegisterAnswer.Rows(true, List.of(new RegisterAnswer.Row(3, "k", BALLOT, BYTES))));
