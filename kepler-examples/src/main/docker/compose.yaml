@@ -4,6 +4,8 @@ x-node: &node
   image: kepler:1
   restart: unless-stopped
   stop_grace_period: 30s
+  cap_drop: [ ALL ]
+  security_opt: [ "no-new-privileges:true" ]
   networks: { default: { aliases: [ kepler ] } }
 x-settings: &settings
   SEEDS: kepler:4000

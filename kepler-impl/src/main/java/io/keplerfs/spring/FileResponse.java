@@ -29,6 +29,9 @@ import org.springframework.web.util.UriUtils;
  * the whole file with a 416. So it gets a resource that it can cut only if the ranges apply.
  */
 final class FileResponse {
+    /** Each range can cost the read of a whole chunk. A request for more gets the whole file, as RFC 9110 allows. */
+    private static final int MAX_RANGES = 4;
+
     private final FileSnapshot snapshot;
     private final FileInfo file;
     private final HttpHeaders request;
@@ -57,7 +60,7 @@ final class FileResponse {
                     .header(HttpHeaders.CONTENT_RANGE, "bytes */" + file.sizeBytes())
                     .build();
         }
-        return !ranges.isEmpty() && canCut(ranges)
+        return !ranges.isEmpty() && ranges.size() <= MAX_RANGES && canCut(ranges)
                 ? described().body(new Content())
                 : described().contentLength(file.sizeBytes()).body(new InputStreamResource(snapshot::stream));
     }

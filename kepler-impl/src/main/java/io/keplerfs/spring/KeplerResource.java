@@ -1,5 +1,6 @@
 package io.keplerfs.spring;
 
+import com.google.common.net.UrlEscapers;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URL;
 import java.net.URLConnection;
+import java.net.URLStreamHandler;
 import java.util.Objects;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.ResourceLoader;
@@ -106,6 +109,21 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     @Override
     public KeplerResource createRelative(String relativePath) {
         return new KeplerResource(bucket, StringUtils.applyRelativePath(key, relativePath));
+    }
+
+    /** Spring compares URLs to see that a static resource lies below its location. */
+    @Override
+    public URL getURL() throws IOException {
+        URLStreamHandler opener = new URLStreamHandler() {
+            @Override
+            protected URLConnection openConnection(URL url) throws IOException {
+                throw new IOException(url + " cannot be opened as a URL. Use getInputStream of its resource");
+            }
+        };
+        String path = UrlEscapers.urlPathSegmentEscaper()
+                .escape(bucket.name() + "/" + key)
+                .replace("%2F", "/");
+        return new URL("kepler", "", -1, path, opener);
     }
 
     @Override

@@ -75,6 +75,7 @@ class KeplerTemplateTest {
             Range: bytes=2-4; If-Range: "other"                             | 200 | whole
             Range: bytes=2-4; If-Range: Fri, 01 Jan 2100 00:00:00 GMT       | 200 | whole
             Range: bytes=0-,0-,0-                                           | 200 | whole
+            Range: bytes=0-0,1-1,2-2,3-3,4-4                                | 200 | whole
             Range: bytes=0-1,20-                                            | 200 | whole
             Range: lines=1-2                                                | 200 | whole
             Range: bytes=10-                                                | 416 | none

@@ -10,6 +10,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.spring.KeplerTemplate;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -34,6 +35,8 @@ import org.springframework.web.server.ResponseStatusException;
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {
             "kepler.cluster-secret=" + FilesApplicationTest.SECRET,
+            "spring.mvc.static-path-pattern=/public/**",
+            "spring.web.resources.static-locations=kepler:files/public/",
             "management.endpoints.web.exposure.include=*",
             "management.endpoint.env.show-values=always",
             "management.endpoint.configprops.show-values=always",
@@ -96,6 +99,23 @@ class FilesApplicationTest {
         assertThat(file.header("Content-Security-Policy")).isEqualTo("sandbox");
         assertThat(caller.call("HEAD", "/files/a.json", "").header("Content-Length"))
                 .isEqualTo("10");
+    }
+
+    @Test
+    void aFormDoesNotEmptyTheFile() throws Exception {
+        Answer form = caller.call("PUT", "/files/a.json", "a=b", "Content-Type", "application/x-www-form-urlencoded");
+
+        assertThat(form.status()).isEqualTo(415);
+        assertThat(caller.get("/files/a.json").body()).isEqualTo("0123456789");
+    }
+
+    @Test
+    void aPrefixIsALocationOfStaticResources(@Autowired KeplerTemplate kepler) throws Exception {
+        kepler.bucket("files").put("public/a b.txt", "open".getBytes(UTF_8));
+
+        assertThat(caller.get("/public/a%20b.txt").body()).isEqualTo("open");
+        assertThat(caller.get("/public/missing.txt").status()).isEqualTo(404);
+        assertThat(caller.get("/public/%2e%2e/a.json").status()).isIn(400, 404);
     }
 
     @Test
