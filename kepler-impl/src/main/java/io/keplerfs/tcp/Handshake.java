@@ -119,7 +119,8 @@ final class Handshake {
             fill(socket, bytes.limit(1));
         } catch (EOFException | SocketException ended) {
             throw new IOException(
-                    "it hangs up before TLS. If its release is older, update all nodes to the same one", ended);
+                    "it hangs up before TLS. It may have failed or be stopping. If its release is older, update all nodes to the same one",
+                    ended);
         }
         if (bytes.get(0) != 'K') {
             return bytes.flip();

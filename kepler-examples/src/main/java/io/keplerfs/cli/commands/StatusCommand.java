@@ -48,7 +48,7 @@ public final class StatusCommand extends ClientCommand {
             paramLabel = "NODES",
             description =
                     "First wait until this many nodes own data, and any one of them can be stopped without losing a "
-                            + "file or refusing a write. Returns at once if the answering node was drained.")
+                            + "file or refusing a write. Returns at once if the answering node was drained, and fails if it needs a restart.")
     private int redundantNodes;
 
     public StatusCommand(CommandEnvironment environment) {
@@ -74,14 +74,21 @@ public final class StatusCommand extends ClientCommand {
         String told = "";
         while (true) {
             String reason;
+            Optional<NodeHealth> health = Optional.empty();
             try {
+                ClusterStatus status = cluster.status();
+                health = Optional.of(status.health());
                 ViewStatus view = ClusterAdmin.of(cluster).views().status();
-                reason = obstacle(view, cluster.status().self());
+                reason = obstacle(view, status.self());
                 if (reason.isEmpty()) {
                     return view;
                 }
             } catch (UnavailableException starting) {
                 reason = String.valueOf(starting.getMessage());
+            }
+            if (health.isPresent() && !health.get().live()) {
+                throw new UnavailableException("the answering node has failed, so waiting does not help. Restart it: "
+                        + health.get().reason());
             }
             if (!reason.equals(told)) {
                 environment().err().println(Visible.text("waiting: " + reason));

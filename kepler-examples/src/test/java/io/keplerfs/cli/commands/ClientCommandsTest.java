@@ -377,6 +377,16 @@ class ClientCommandsTest {
     }
 
     @Test
+    void statusDoesNotWaitThroughANodeThatHasFailed() {
+        terminal.cluster().health = new NodeHealth(false, false, 0, false, "its disk is gone");
+
+        Result result = terminal.run("status", "--await-redundant", "3");
+
+        assertThat(result.exitCode()).isEqualTo(5);
+        assertThat(result.err()).contains("Restart it: its disk is gone");
+    }
+
+    @Test
     void statusSaysInOneLineWhatIsToBeRepaired() {
         assertThat(terminal.run("status").out())
                 .contains("1 of them copies", "repair: at most 7 chunks lack a copy, 20 copies", "30.0 kB", "1.0 kB/s")
