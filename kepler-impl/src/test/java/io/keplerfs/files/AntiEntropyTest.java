@@ -216,6 +216,7 @@ class AntiEntropyTest {
         cluster.pass(Duration.ofMinutes(2));
         RegisterRow tombstone = row(cluster, 2, "a");
         assertThat(tombstone.live()).isFalse();
+        cluster.ageTombstones();
         var ownership = cluster.node(1).views.ownership().orElseThrow();
         assertThat(cluster.await(cluster.node(1)
                                 .tombstones

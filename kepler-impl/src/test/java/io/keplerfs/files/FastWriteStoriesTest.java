@@ -510,6 +510,7 @@ class FastWriteStoriesTest {
 
     /** Removes the tombstones of the key on the nodes 1 to 3. Returns how many there were. */
     private static int removeTombstones(VirtualCluster cluster, String key) {
+        cluster.ageTombstones();
         int removed = 0;
         for (int node = 1; node <= 3; node++) {
             List<RegisterRow> rows = cluster.look(node, tables -> tombstones(tables, key));

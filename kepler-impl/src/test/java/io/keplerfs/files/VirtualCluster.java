@@ -220,6 +220,18 @@ final class VirtualCluster {
         return await(node(node).store().read(query));
     }
 
+    /** Makes all tombstones look so old that no change feed needs them. */
+    void ageTombstones() {
+        nodes.stream()
+                .filter(VirtualNode::isUp)
+                .forEach(node -> await(node.store().write(tables -> {
+                    tables.tombstonesAfter(null, 1000).stream()
+                            .filter(row -> tables.stampOf(row.key()) > 0)
+                            .forEach(row -> tables.restamp(row.key(), 1));
+                    return true;
+                })));
+    }
+
     List<Reference> references(int node, ChunkId chunk) {
         return look(node, tables -> tables.references(chunk));
     }
