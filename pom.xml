@@ -82,8 +82,6 @@
     <skipAnalysis>false</skipAnalysis>
     <lint.extra/>
     <surefire.jvm.extra/>
-    <!-- The normal tests end before the optimising compiler has paid off. -->
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
@@ -195,7 +193,7 @@
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
           <forkCount>${surefire.forks}</forkCount>
-          <argLine>${test.jit} -XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>-XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
           <systemPropertyVariables><seeds.times>${seeds.times}</seeds.times></systemPropertyVariables>
         </configuration>
       </plugin>
@@ -209,7 +207,7 @@
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <forkCount>2</forkCount>
-          <argLine>${test.jit} -XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>-XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
@@ -291,7 +289,6 @@
         <test.groups>long | seeds</test.groups>
         <test.excluded.groups/>
         <seeds.times>10</seeds.times>
-        <test.jit/>
       </properties>
     </profile>
     <profile>
@@ -301,7 +298,6 @@
         <surefire.includes>**/*Figures.java</surefire.includes>
         <surefire.excludes>**/*IT.java</surefire.excludes>
         <surefire.forks>1</surefire.forks>
-        <test.jit/>
         <!-- 10,000 members that each know 10,000, and hundreds of seeds that run for hours. -->
         <surefire.jvm.extra>-Xmx12g -Djunit.jupiter.execution.timeout.mode=disabled</surefire.jvm.extra>
       </properties>
