@@ -47,7 +47,7 @@ final class BucketCreation implements DisposableBean {
 
     private void createAll() {
         try {
-            for (String name : missing) {
+            for (String name : missing()) {
                 for (int attempt = 1; !create(name, attempt); attempt++) {
                     TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
                 }
