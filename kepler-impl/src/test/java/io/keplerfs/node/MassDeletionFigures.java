@@ -129,7 +129,6 @@ class MassDeletionFigures {
                     WRITERS,
                     () -> awaitTables(tables -> tables.chunksAfter(null, 1).isEmpty()));
         }
-        step("tombstones", WRITERS, this::sweep);
         if (chunked) {
             skip(Duration.ofDays(1));
             step(
@@ -137,6 +136,8 @@ class MassDeletionFigures {
                     WRITERS,
                     () -> awaitTables(tables -> tables.referencesAfter(null, 1).isEmpty()));
         }
+        skip(Duration.ofDays(7));
+        step("tombstones", WRITERS, this::sweep);
         printDisk("end");
         Figure.print("deletion.load.megabytes", puts.get() * 3 * 4096 / 1e6);
     }
