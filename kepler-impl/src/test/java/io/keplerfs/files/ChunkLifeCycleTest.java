@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks that no needed chunk is ever deleted, and that no other chunk stays. Runs whole nodes under virtual time, with days of
  * ten minutes.
  */
+@Tag("long")
 class ChunkLifeCycleTest {
     @Test
     void aCommittedUploadsReferencesAreConfirmedAtOnce() {
@@ -455,7 +456,6 @@ class ChunkLifeCycleTest {
         assertThatThrownBy(() -> missedReferences("COLLECT_WITHOUT_COMPARING")).isInstanceOf(AssertionError.class);
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({
         "a collection that looks at references too early, COLLECTS_REFERENCED",

@@ -21,11 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Puts, reads and deletes sparse files through the production code. A terabyte has 262,144 chunks of 4 MiB. The bytes are
@@ -33,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
  */
 class HugeFileTest {
     private static final int CHUNK = 4 << 20;
-    private static final int TERABYTE = 262_144;
+    static final int TERABYTE = 262_144;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int LOOKS = 25;
     private static final int LOOK_BYTES = 100;
@@ -70,15 +68,7 @@ class HugeFileTest {
         assertWorkIsLinear(TERABYTE / 32);
     }
 
-    /** Needs 150 seconds of a processor, and more time where others use it too. */
-    @Test
-    @Tag("long")
-    @Timeout(value = 60, unit = TimeUnit.MINUTES)
-    void soIsATerabyte() {
-        assertWorkIsLinear(TERABYTE);
-    }
-
-    private void assertWorkIsLinear(int chunks) {
+    void assertWorkIsLinear(int chunks) {
         long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
         Work quarter = liveOf(chunks / 4);
         Work whole = liveOf(chunks);

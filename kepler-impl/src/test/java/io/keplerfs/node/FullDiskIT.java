@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fills a real file system of 64 MiB under a node. Mounting it needs root. */
+@Tag("long")
 class FullDiskIT {
     /** One file is 1 MiB. */
     private static final int CHUNKS_PER_FILE = 16;
@@ -150,7 +151,6 @@ class FullDiskIT {
     }
 
     @Test
-    @Tag("long")
     void deletedSmallFilesReturnTheirSpaceOnADiskWithoutAFreeByte() throws Exception {
         try (DiskCluster cluster = new DiskCluster(List.of(small.resolve("data")), AGES)) {
             for (int i = 0; i < 200; i++) {

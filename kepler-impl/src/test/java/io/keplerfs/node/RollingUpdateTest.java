@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.UUID;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that nodes say truthfully when the next one may be stopped, and that the cluster then survives its stop. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class RollingUpdateTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final List<String> LABELS = List.of("a", "b", "c");

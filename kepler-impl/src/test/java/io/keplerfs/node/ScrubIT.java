@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damages the files of a running node and tests that the scrub repairs them. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class ScrubIT {
     private static final String LOGGED = "only the log has this. ".repeat(100);
 

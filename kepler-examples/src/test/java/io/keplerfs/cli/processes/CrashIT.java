@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills, pauses and restarts nodes of a cluster of three processes. After every test all nodes run again. */
+@Tag("long")
 class CrashIT {
     private static final String BUCKET = "crashes";
     private static final long BIG_BYTES = 50_000_000;
@@ -194,7 +195,6 @@ class CrashIT {
         }
     }
 
-    @Tag("long")
     @Test
     void withTwoOfThreeDownQuorumIsRefusedAtOnceAndLocalAndFastGoOn() throws Exception {
         http.putSeeded(daemons.a(), BUCKET, "before", 61, 50_000);

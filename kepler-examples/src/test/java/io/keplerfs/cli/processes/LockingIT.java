@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lets processes compete for one lock of a real cluster, and pauses the one that holds it. */
+@Tag("long")
 class LockingIT {
     @TempDir
     private Path home;
@@ -111,7 +112,6 @@ class LockingIT {
         }
     }
 
-    @Tag("long")
     @Test
     void theRunnerRunsACommandWhileItHoldsTheLockAndEndsAsItDoes() throws Exception {
         Path log = home.resolve("runner.out");

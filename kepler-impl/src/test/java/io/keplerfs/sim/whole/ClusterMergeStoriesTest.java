@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tells what happens to single files when two clusters become one. */
+@Tag("long")
 class ClusterMergeStoriesTest {
     private static final byte[] CONTENT = {1, 2, 3};
 

@@ -45,7 +45,7 @@ final class SeedRuns {
             simulation.trace().tail().forEach(System.out::println);
         }
         if (!violations.isEmpty()) {
-            failures.add("seed " + seed + ", replay with -Dtest=WholeNodeTest -Dseed=" + seed + " -Dseconds="
+            failures.add("seed " + seed + ", replay with -Plong -Dtest=WholeNodeTest -Dseed=" + seed + " -Dseconds="
                     + length.toSeconds() + ": " + String.join("; ", violations));
         }
     }

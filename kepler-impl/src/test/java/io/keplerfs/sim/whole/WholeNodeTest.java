@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Runs some seeds of {@link WholeSimulation}. {@link WholeNodeFigures} runs many. {@code -Dseed=4711} replays one seed and prints its
  * events.
  */
-@Tag("seeds")
+@Tag("long")
 class WholeNodeTest {
     private static final long SEEDS = Seeds.count(3);
     private static final long SEED = Long.getLong("seed", -1);
@@ -40,7 +40,6 @@ class WholeNodeTest {
                 .isEmpty());
     }
 
-    @Tag("long")
     @Test
     void theSameSeedGivesTheSameRun() {
         long[] sums = new long[2];
@@ -56,7 +55,6 @@ class WholeNodeTest {
     }
 
     /** Tries the bugs that are found quickly. {@link WholeNodeFigures} tries all. */
-    @Tag("long")
     @ParameterizedTest
     @EnumSource(names = {"PIN_ANSWERS_HAVE", "PENDING_WRITE_REMOVED_EARLY"})
     void aPlantedBugIsFound(PlantedNodeBug bug) {
