@@ -120,7 +120,7 @@ final class LogCleaner {
 
         List<Long> best = new ArrayList<>(sizes.keySet());
         best.sort(Comparator.comparing(segment -> live.getOrDefault(segment, 0L)));
-        long room = Math.max(usage.freeBytes(), spare.heldBytes()) / 5 * 4;
+        long room = Math.max(usage.freeBytes(), spare.heldBytes()) / 3 * 2;
         int count = 0;
         for (long segment : best) {
             room -= live.getOrDefault(segment, 0L);

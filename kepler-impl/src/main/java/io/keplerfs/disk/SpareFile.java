@@ -22,9 +22,9 @@ record SpareFile(Path root, Disk disk, String name, long bytes) {
         return new SpareFile(root, disk, "spare", Store.Usage.reserveBytes(disk.totalBytes(root)) / 16);
     }
 
-    /** Room for the values of a segment and for a checkpoint. The writer cannot use it up, or no space would ever come back. */
+    /** Room for the values of a segment, and half as much for a checkpoint. The writer cannot use it up, or no space would ever come back. */
     static SpareFile forCleaner(Path root, Disk disk, long segmentBytes) {
-        return new SpareFile(root, disk, "spare-for-cleaning", segmentBytes / 4 * 5);
+        return new SpareFile(root, disk, "spare-for-cleaning", segmentBytes / 2 * 3);
     }
 
     long heldBytes() {

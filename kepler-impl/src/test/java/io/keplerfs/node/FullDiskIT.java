@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -162,9 +163,17 @@ class FullDiskIT {
                                             .length()
                                     > 1 << 20
                             && Files.exists(small.resolve("data/commitlog/spare")));
+            Path oldestSegment;
+            try (Stream<Path> files = Files.list(small.resolve("data/commitlog"))) {
+                oldestSegment = files.sorted().findFirst().orElseThrow();
+            }
             takeEverything(small.resolve("intruder"));
 
             for (int i = 0; i < 199; i++) {
+                if (i == 16) {
+                    // To clean a segment that is nearly all alive leaves least room for the checkpoint.
+                    await().atMost(DiskCluster.PATIENCE).until(() -> !Files.exists(oldestSegment));
+                }
                 String key = key(i * 7 % 199);
                 // When the spare room is used up, a delete must wait for the cleaner.
                 await().pollDelay(Duration.ZERO)
