@@ -6,9 +6,9 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.BucketNames;
 import io.keplerfs.wire.PercentEncoding;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import okhttp3.HttpUrl;
 
 /**
@@ -18,7 +18,6 @@ import okhttp3.HttpUrl;
  */
 final class ApiUrls {
     /** See {@link io.keplerfs.KeplerCluster#createBucketAsync}. */
-    private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
 
     /** See {@link io.keplerfs.Bucket}. */
     private static final int MAX_KEY_BYTES = 1024;
@@ -145,9 +144,8 @@ final class ApiUrls {
     }
 
     private static String checkedBucket(String bucket) {
-        if (!BUCKET.matcher(bucket).matches()) {
-            throw new IllegalArgumentException("'" + bucket + "' is not a bucket name. It needs 3 to 63 "
-                    + "characters of a-z 0-9 . - and begins and ends with a letter or digit");
+        if (!BucketNames.isValid(bucket)) {
+            throw new IllegalArgumentException("'" + bucket + "'" + BucketNames.REFUSAL);
         }
         return bucket;
     }

@@ -4,6 +4,7 @@ import com.google.common.base.Utf8;
 import io.keplerfs.Bucket;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Piece;
+import io.keplerfs.wire.BucketNames;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,18 +17,14 @@ final class NameRules {
     /** Metadata travels in HTTP headers, and every proxy limits their total length. */
     static final int MOST_METADATA_BYTES = 4096;
 
-    private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
-
     private static final Pattern CONTENT_TYPE = Pattern.compile("[ -~]{1,255}");
 
     private NameRules() {}
 
     static void checkBucket(String name) throws InvalidRequestException {
         Objects.requireNonNull(name, "bucket name");
-        if (!BUCKET.matcher(name).matches() || name.contains("..")) {
-            throw new InvalidRequestException(
-                    "bucket name '" + name + "' is not allowed: 3 to 63 of a-z 0-9 . -, beginning "
-                            + "and ending with a letter or digit, no '..'");
+        if (!BucketNames.isValid(name)) {
+            throw new InvalidRequestException("'" + name + "'" + BucketNames.REFUSAL);
         }
     }
 

@@ -1,10 +1,10 @@
 package io.keplerfs.http;
 
+import io.keplerfs.wire.BucketNames;
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Endpoint, names and query parameters of a request, parsed from the target in its first line.
@@ -19,7 +19,6 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
     private static final int KEY_BYTES = 1024;
 
     /** See {@link io.keplerfs.KeplerCluster#createBucketAsync}. */
-    private static final Pattern BUCKET_NAME = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
 
     /** The target of a request until it is parsed. */
     static final RequestTarget NONE = new RequestTarget(Endpoint.NONE, "", "", new QueryParameters(Map.of()));
@@ -77,10 +76,8 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
     }
 
     static String bucket(String name) throws RefusedRequestException {
-        if (!BUCKET_NAME.matcher(name).matches()) {
-            throw RefusedRequestException.invalid(
-                    "'" + RequestText.printable(name) + "' is not a bucket name. It needs "
-                            + "3 to 63 characters of a-z 0-9 . - and begins and ends with a letter or digit");
+        if (!BucketNames.isValid(name)) {
+            throw RefusedRequestException.invalid("'" + RequestText.printable(name) + "'" + BucketNames.REFUSAL);
         }
         return name;
     }

@@ -3,7 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import java.util.regex.Pattern;
+import io.keplerfs.wire.BucketNames;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -32,8 +32,6 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     SecretMasking.class
 })
 public final class KeplerAutoConfiguration {
-    /** The rule of {@link KeplerCluster#createBucket}, which is asked too late to stop the start. */
-    private static final Pattern BUCKET = Pattern.compile("(?!.*\\.\\.)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
 
     KeplerAutoConfiguration() {}
 
@@ -49,10 +47,8 @@ public final class KeplerAutoConfiguration {
                     "Set kepler.mode to client, or remove kepler.urls");
         }
         for (String name : properties.list("buckets")) {
-            if (!BUCKET.matcher(name).matches()) {
-                throw properties.invalid(
-                        "buckets",
-                        "'" + name + "' is not 3 to 63 of a-z 0-9 . - with a letter or digit at both ends and no '..'");
+            if (!BucketNames.isValid(name)) {
+                throw properties.invalid("buckets", "'" + name + "'" + BucketNames.REFUSAL);
             }
         }
         return properties;

@@ -88,7 +88,7 @@ class LayersTest {
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
         layers.put("http", List.of("access", "wire", "monitor"));
         layers.put("client", List.of("access", "wire", "listen", "tls"));
-        layers.put("spring", List.of("node", "micrometer"));
+        layers.put("spring", List.of("node", "micrometer", "wire"));
         return layers;
     }
 
