@@ -69,6 +69,10 @@ final class FileResponse {
         if (request.getFirst(HttpHeaders.IF_MATCH) != null) {
             return tags(HttpHeaders.IF_MATCH).noneMatch(List.of("*", etag)::contains);
         }
+        return isNewerThanAsked();
+    }
+
+    private boolean isNewerThanAsked() {
         return request.getIfUnmodifiedSince() >= 0 && modifiedMillis() > request.getIfUnmodifiedSince();
     }
 
@@ -115,10 +119,10 @@ final class FileResponse {
     }
 
     private ResponseEntity.BodyBuilder validated(HttpStatus status) {
-        return ResponseEntity.status(status)
-                .eTag(etag)
-                .lastModified(file.modifiedAt())
-                .header(HttpHeaders.CACHE_CONTROL, "no-cache");
+        ResponseEntity.BodyBuilder response =
+                ResponseEntity.status(status).eTag(etag).header(HttpHeaders.CACHE_CONTROL, "no-cache");
+        // Spring checks the date once more, although If-Match overrules it. It cannot without Last-Modified.
+        return isNewerThanAsked() ? response : response.lastModified(file.modifiedAt());
     }
 
     private ResponseEntity.BodyBuilder described() {

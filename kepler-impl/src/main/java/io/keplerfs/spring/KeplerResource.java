@@ -17,7 +17,9 @@ import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLStreamHandler;
+import java.time.Duration;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.io.WritableResource;
@@ -26,14 +28,21 @@ import org.springframework.util.StringUtils;
 /**
  * A file as a resource of Spring. {@code @Value} and {@link ResourceLoader} make one of {@code kepler:<bucket>/<key>}. Thread-safe.
  *
- * <p>It keeps nothing: each call asks for the current version. So a length and a stream can be of different versions. To serve a
- * file that may change, use {@link KeplerTemplate#respond}.
+ * <p>Each call asks for the current version, unless {@link #createRelative} has made the resource. So a length and a stream can be of
+ * different versions. To serve a file that may change, use {@link KeplerTemplate#respond}.
  */
 public final class KeplerResource extends AbstractResource implements WritableResource {
     static final String PROTOCOL = "kepler:";
 
+    /** Spring has a cache of static resources that never expires. So a version must not be kept for ever. */
+    private static final Duration KEEP_VERSION = Duration.ofSeconds(10);
+
+    private record Found(FileSnapshot version, long nanos) {}
+
     private final Bucket bucket;
     private final String key;
+    private volatile boolean keepsVersion;
+    private volatile @Nullable Found last;
 
     /** Does no I/O. */
     public KeplerResource(Bucket bucket, String key) {
@@ -80,6 +89,18 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     }
 
     private FileSnapshot snapshot() throws IOException {
+        if (!keepsVersion) {
+            return current();
+        }
+        Found found = last;
+        if (found == null || System.nanoTime() - found.nanos() > KEEP_VERSION.toNanos()) {
+            found = new Found(current(), System.nanoTime());
+            last = found;
+        }
+        return found.version();
+    }
+
+    private FileSnapshot current() throws IOException {
         try {
             return bucket.snapshot(key, GetOptions.defaults());
         } catch (NotFoundException missing) {
@@ -98,6 +119,7 @@ public final class KeplerResource extends AbstractResource implements WritableRe
      */
     @Override
     public OutputStream getOutputStream() {
+        keepsVersion = false; // A writer must read what it has written.
         String type = URLConnection.getFileNameMap().getContentTypeFor(key);
         return new PutAtClose(
                 bucket,
@@ -105,10 +127,17 @@ public final class KeplerResource extends AbstractResource implements WritableRe
                 type == null ? PutOptions.defaults() : PutOptions.defaults().withContentType(type));
     }
 
-    /** Replaces the end of the key, after its last slash. Dots have no special meaning in a key. */
+    /**
+     * Replaces the end of the key, after its last slash. Dots have no special meaning in a key.
+     *
+     * <p>Spring makes such a resource for each request for a static file. So the result keeps a version for 10 s, and its length, time
+     * and bytes fit together.
+     */
     @Override
     public KeplerResource createRelative(String relativePath) {
-        return new KeplerResource(bucket, StringUtils.applyRelativePath(key, relativePath));
+        KeplerResource relative = new KeplerResource(bucket, StringUtils.applyRelativePath(key, relativePath));
+        relative.keepsVersion = true;
+        return relative;
     }
 
     /** Spring compares URLs to see that a static resource lies below its location. */

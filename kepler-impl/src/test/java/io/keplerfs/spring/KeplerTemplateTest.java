@@ -132,6 +132,23 @@ class KeplerTemplateTest {
     }
 
     @Test
+    void aStaticResourceSendsTheVersionWhoseLengthItHasTold() throws IOException {
+        KeplerResource location = kepler.resource("files", "site/");
+        files.put("site/page", "old".getBytes(UTF_8));
+        KeplerResource page = location.createRelative("page");
+        assertThat(page.contentLength()).isEqualTo(3);
+
+        files.put("site/page", "a longer one".getBytes(UTF_8));
+
+        assertThat(page.getContentAsString(UTF_8)).isEqualTo("old");
+        assertThat(location.createRelative("page").getContentAsString(UTF_8)).isEqualTo("a longer one");
+        try (OutputStream out = page.getOutputStream()) {
+            out.write('!');
+        }
+        assertThat(page.getContentAsString(UTF_8)).isEqualTo("!");
+    }
+
+    @Test
     void aMissingResourceThrowsWhatSpringExpects() {
         assertThatThrownBy(kepler.resource("files", "missing")::getInputStream)
                 .isInstanceOf(FileNotFoundException.class);

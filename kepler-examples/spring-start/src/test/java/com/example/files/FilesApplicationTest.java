@@ -143,6 +143,13 @@ class FilesApplicationTest {
     }
 
     @Test
+    void aMatchingTagOverrulesAnOldDate() throws Exception {
+        Answer file =
+                caller.get("/files/a.json", "If-Match", etag, "If-Unmodified-Since", "Sat, 01 Jan 2000 00:00:00 GMT");
+        assertThat(file.status()).isEqualTo(200);
+    }
+
+    @Test
     void aMissingFileIsAProblem() throws Exception {
         Answer problem = caller.get("/files/missing.png", "Accept", "image/png");
         assertThat(problem.status()).isEqualTo(404);
