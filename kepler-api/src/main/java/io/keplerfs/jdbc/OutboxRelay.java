@@ -114,7 +114,9 @@ final class OutboxRelay {
             mark(highest);
             Predicate<Row> isDue = row -> !waiting.isEmpty() || row.writer().equals(writer) || row.id() <= overdueUpTo;
             List<String> stuck = new OutboxRound(table, cluster, isDue).run(highest, this::isStopped);
-            stuck.stream().findFirst().ifPresent(this::warn);
+            if (!stuck.isEmpty()) {
+                warn("stuck rows: " + stuck.size() + ". The first: " + stuck.get(0));
+            }
             if (stopped) {
                 flushes.addAll(waiting);
             } else {

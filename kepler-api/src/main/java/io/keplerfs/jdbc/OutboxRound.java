@@ -85,7 +85,7 @@ final class OutboxRound {
             whyStuck.put(
                     row,
                     "row " + row.id() + " of kepler_outbox has not become the file " + row.file()
-                            + ". If that stays so, put the file again or delete the row. The reason: "
+                            + ". If that stays so, put the file through the outbox again, or delete the row. The reason: "
                             + mayNeverEnd.getMessage());
         } catch (KeplerException failure) {
             waiting.add(row.file());
