@@ -35,24 +35,14 @@ record ChangeFeed(NodeContext node, BucketCatalog buckets, Lister lister) {
         return buckets.require(bucket, TIMEOUT)
                 .thenCompose(record -> node.registers().changes(bucket, record.shards(), cursor, TIMEOUT))
                 .thenCompose(batch -> {
-                    Optional<String> problem = cursor.flatMap(given -> whyUnusable(given, batch));
+                    long oldest = node.nowMillis() - node.limits().cursorLife().toMillis();
+                    Optional<String> problem = batch.whyUnusable(StampedRegister.stampAt(oldest));
                     if (problem.isPresent()) {
                         return failedFuture(new PreconditionFailedException("the change feed of " + bucket
                                 + " cannot go on: " + problem.get() + ". Begin again without a cursor"));
                     }
                     return batch.changed().isEmpty() ? read(bucket, batch) : lister.inTurn(() -> read(bucket, batch));
                 });
-    }
-
-    private Optional<String> whyUnusable(ChangeCursor cursor, ChangeBatch batch) {
-        Duration life = node.limits().cursorLife();
-        if (!node.views().ownersOf(BucketRecord.registerOf("")).cluster().equals(cursor.cluster())) {
-            return Optional.of("the cursor is of another cluster");
-        }
-        boolean isOld = cursor.complete() < StampedRegister.stampAt(node.nowMillis() - life.toMillis());
-        return isOld && batch.missesTombstones()
-                ? Optional.of("the cursor is more than a week old, and the cluster has forgotten deletes since")
-                : Optional.empty();
     }
 
     private CompletableFuture<ChangePage> read(String bucket, ChangeBatch batch) {

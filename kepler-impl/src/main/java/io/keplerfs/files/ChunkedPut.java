@@ -10,7 +10,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.RegisterKey;
@@ -92,7 +92,7 @@ final class ChunkedPut {
 
     /** Makes the manifest durable on this node only. {@link FastWrites} delivers it to its owners later. */
     private CompletableFuture<FileInfo> commitHere() {
-        Change.Write write = new Change.Write(manifest.toBytes(), false);
+        ChangeFunction.Write write = new ChangeFunction.Write(manifest.toBytes(), false);
         return upload.hintsOfFastWrite(manifest)
                 .exceptionallyCompose(failure -> failedFuture(withoutHints(CompletionFailures.unwrap(failure))))
                 .thenCompose(hints -> writer.fastWrites()

@@ -10,7 +10,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Futures;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
@@ -56,7 +56,8 @@ record ConflictStore(
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */
     CompletableFuture<Void> keep(RegisterKey file, RegisterValue loser, VersionId winner) {
         ConflictRecord record = new ConflictRecord(winner, node.loop().wallMillis(), loser);
-        Change change = current -> current.isNone() ? new Change.Write(record.toBytes(), false) : new Change.Keep();
+        ChangeFunction change = current ->
+                current.isNone() ? new ChangeFunction.Write(record.toBytes(), false) : new ChangeFunction.Keep();
         RegisterKey register = ConflictRecord.registerOf(file, loser.id());
         String name = ManifestCommitter.name(file);
         return node.newId()

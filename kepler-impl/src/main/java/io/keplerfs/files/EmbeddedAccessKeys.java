@@ -14,7 +14,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.loop.Futures;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
@@ -82,9 +82,9 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     }
 
     private CompletableFuture<AccessKey> add(StoredKey fresh, VersionId version) {
-        Change create = current -> current.absent()
-                ? new Change.Write(fresh.toBytes(), false)
-                : new Change.Refuse("an access key has this id already. Remove it first");
+        ChangeFunction create = current -> current.absent()
+                ? new ChangeFunction.Write(fresh.toBytes(), false)
+                : new ChangeFunction.Refuse("an access key has this id already. Remove it first");
         return stored(TIMEOUT)
                 .thenCompose(all -> all.size() < MAX_KEYS
                         ? commit(fresh.key().id(), version, create)
@@ -124,7 +124,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     @Override
     public CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes) {
-        Change change = current -> new Change.Write(
+        ChangeFunction change = current -> new ChangeFunction.Write(
                 StoredKey.fromBytes(id, current.payload()).with(changes).toBytes(), false);
         return calls.write(
                 node.newId(),
@@ -135,7 +135,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     public CompletableFuture<Void> removeAsync(String id) {
         return calls.write(
                 node.newId(),
-                version -> commitIfPresent(id, version, Change.toTombstone(new byte[0]))
+                version -> commitIfPresent(id, version, ChangeFunction.toTombstone(new byte[0]))
                         .thenAccept(done -> {}));
     }
 
@@ -154,14 +154,17 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
         });
     }
 
-    private CompletableFuture<ChangeResult.Done> commitIfPresent(String id, VersionId version, Change change)
+    private CompletableFuture<ChangeResult.Done> commitIfPresent(String id, VersionId version, ChangeFunction change)
             throws InvalidRequestException {
         StoredKey.checkId(id);
-        return commit(id, version, current -> current.absent() ? new Change.Refuse("absent") : change.apply(current))
+        return commit(
+                        id,
+                        version,
+                        current -> current.absent() ? new ChangeFunction.Refuse("absent") : change.apply(current))
                 .exceptionallyCompose(Futures.translate(PreconditionFailedException.class, absent -> missing(id)));
     }
 
-    private CompletableFuture<ChangeResult.Done> commit(String id, VersionId version, Change change) {
+    private CompletableFuture<ChangeResult.Done> commit(String id, VersionId version, ChangeFunction change) {
         return services.committer.commit(registerOf(id), version, change, TIMEOUT);
     }
 

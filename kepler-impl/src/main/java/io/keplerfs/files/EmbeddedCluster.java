@@ -25,7 +25,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.loop.Futures;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
@@ -125,13 +125,14 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return calls.write(node.newId(), version -> {
             NameRules.checkBucket(name);
             byte[] record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS).toBytes();
-            Change create = current -> current.absent() ? new Change.Write(record, false) : new Change.Keep();
+            ChangeFunction create =
+                    current -> current.absent() ? new ChangeFunction.Write(record, false) : new ChangeFunction.Keep();
             return change(name, version, create).thenApply(done -> bucket(name));
         });
     }
 
     /** Changes the bucket's register, and caches its new value. */
-    private CompletableFuture<Void> change(String name, VersionId version, Change change) {
+    private CompletableFuture<Void> change(String name, VersionId version, ChangeFunction change) {
         return services.committer
                 .commit(BucketRecord.registerOf(name), version, change, PutOptions.DEFAULT_TIMEOUT)
                 .thenAccept(done -> services.buckets.remember(name, done.value()));

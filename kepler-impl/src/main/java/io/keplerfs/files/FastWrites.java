@@ -10,7 +10,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.loop.Futures;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ReadResult;
@@ -162,7 +162,11 @@ final class FastWrites {
      * @return the value that local reads return from now on
      */
     CompletableFuture<RegisterValue> write(
-            RegisterKey key, VersionId version, boolean isRetry, Change.Write write, Consumer<Store.Transaction> more) {
+            RegisterKey key,
+            VersionId version,
+            boolean isRetry,
+            ChangeFunction.Write write,
+            Consumer<Store.Transaction> more) {
         return clock.nextReserved().thenCompose(ballot -> {
             CompletableFuture<RegisterValue> stored = node.store().write(tables -> {
                 RegisterValue unrelated =
@@ -350,33 +354,35 @@ final class FastWrites {
      */
     private CompletableFuture<ChangeResult> change(Attempt attempt, Set<VersionId> kept) {
         PendingWriteRow pending = attempt.pending();
-        Change change = current -> decide(attempt, kept, current);
+        ChangeFunction change = current -> decide(attempt, kept, current);
         return node.registers().repeat(pending.key(), pending.id(), change, reupload.ballots(attempt.value()), TIMEOUT);
     }
 
-    private Change.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
+    private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
         RegisterValue written = attempt.value();
         if (current.id().equals(written.id())) {
-            return new Change.Keep();
+            return new ChangeFunction.Keep();
         }
-        Change.Decision decision = attempt.former()
+        ChangeFunction.Decision decision = attempt.former()
                 .map(rules -> rules.decide(written, current))
                 .orElseGet(() -> decide(written, attempt.since(), current));
-        return decision instanceof Change.Write && !kept.contains(current.id()) && wouldLose(attempt, current)
-                ? new Change.Refuse(MUST_BE_KEPT)
+        return decision instanceof ChangeFunction.Write && !kept.contains(current.id()) && wouldLose(attempt, current)
+                ? new ChangeFunction.Refuse(MUST_BE_KEPT)
                 : decision;
     }
 
-    private Change.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {
+    private ChangeFunction.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {
         if (Manifest.follows(current, written)) {
-            return new Change.Refuse("superseded by " + current.id());
+            return new ChangeFunction.Refuse("superseded by " + current.id());
         } else if (current.isNone() && membershipCheck.mayHideDelete(since, written)) {
-            return new Change.Refuse("this node was evicted since, and the file may have been deleted meanwhile");
+            return new ChangeFunction.Refuse(
+                    "this node was evicted since, and the file may have been deleted meanwhile");
         } else if (written.absent()) {
             // The fencing token that is stored now outlives the file, not the one that this node knew.
-            return new Change.Write(Manifest.tombstone(Manifest.tokenOf(current), Manifest.writtenOf(written)), true);
+            return new ChangeFunction.Write(
+                    Manifest.tombstone(Manifest.tokenOf(current), Manifest.writtenOf(written)), true);
         }
-        return new Change.Write(written.payload(), false);
+        return new ChangeFunction.Write(written.payload(), false);
     }
 
     /** Whether the delivery would replace a version with content that its writer did not know. */

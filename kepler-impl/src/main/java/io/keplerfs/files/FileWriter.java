@@ -11,7 +11,7 @@ import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.ManifestCommitter.Terms;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.OwnerSets;
 import io.keplerfs.register.RegisterValue;
@@ -89,7 +89,7 @@ record FileWriter(
             RegisterKey register, byte[] content, PutOptions options, VersionId version) {
         Manifest manifest = Manifest.of(version, content.length, node.loop(), options, new Manifest.Inline(content));
         if (options.durability() == Durability.FAST) {
-            Change.Write write = new Change.Write(manifest.toBytes(), false);
+            ChangeFunction.Write write = new ChangeFunction.Write(manifest.toBytes(), false);
             return fastWrites
                     .write(register, version, options.isRetry(), write, tables -> {})
                     .thenApply(value -> fastInfo(register, manifest, value, Set.of()));
@@ -148,7 +148,7 @@ record FileWriter(
 
     /** A pending fast write of this node that the commit overwrites must not become a conflict. */
     private CompletableFuture<ChangeResult.Done> commit(
-            RegisterKey key, VersionId version, Change change, Terms terms) {
+            RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
         return committer
                 .commit(key, version, change, terms)
                 .thenCompose(done -> fastWrites.overwritten(key, done.value()).thenApply(noted -> done));
@@ -182,7 +182,7 @@ record FileWriter(
         AtomicBoolean existed = new AtomicBoolean(options.isRetry());
         Terms terms = new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
         return buckets.require(bucket, options.timeout()).thenCompose(record -> {
-            Change delete = WriteCondition.of(options).delete(WriteTime.now(node.loop()), existed);
+            ChangeFunction delete = WriteCondition.of(options).delete(WriteTime.now(node.loop()), existed);
             return commit(record.registerOf(bucket, key), version, delete, terms)
                     .thenApply(done -> existed.get());
         });
@@ -196,7 +196,12 @@ record FileWriter(
                         Manifest.tokenOf(current),
                         WriteTime.fast(node.loop(), Optional.of(version), options.isRetry()));
                 return fastWrites
-                        .write(register, version, options.isRetry(), new Change.Write(tombstone, true), tables -> {})
+                        .write(
+                                register,
+                                version,
+                                options.isRetry(),
+                                new ChangeFunction.Write(tombstone, true),
+                                tables -> {})
                         .thenApply(written -> !current.absent());
             });
         });

@@ -2,7 +2,7 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Ballot;
@@ -181,9 +181,9 @@ final class FormerClusterFiles {
      * which has its time.
      */
     private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
-        Change change = current -> (current.isNone() ? !mayHideRemoval : isLater(value, current))
-                ? new Change.Write(value.payload(), value.absent(), 0, value.ancestors())
-                : new Change.Keep();
+        ChangeFunction change = current -> (current.isNone() ? !mayHideRemoval : isLater(value, current))
+                ? new ChangeFunction.Write(value.payload(), value.absent(), 0, value.ancestors())
+                : new ChangeFunction.Keep();
         return committer.repeat(key, value.id(), change, TIMEOUT);
     }
 
@@ -200,8 +200,9 @@ final class FormerClusterFiles {
 
     private CompletableFuture<RegisterValue> writeIfNew(RegisterKey key, byte[] payload) {
         boolean again = key.bucket().equals(BucketRecord.BUCKETS);
-        Change change = current ->
-                current.isNone() || (again && current.absent()) ? new Change.Write(payload, false) : new Change.Keep();
+        ChangeFunction change = current -> current.isNone() || (again && current.absent())
+                ? new ChangeFunction.Write(payload, false)
+                : new ChangeFunction.Keep();
         return node.newId()
                 .thenCompose(id -> committer.commit(key, id, change, TIMEOUT))
                 .thenApply(done -> done.value());

@@ -1,6 +1,6 @@
 package io.keplerfs.files;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Store;
 import io.keplerfs.wire.WireReader;
@@ -53,21 +53,21 @@ record FormerClusterRules(long beganMillis, boolean mayHideDelete) {
     }
 
     /** Of two versions with different fencing tokens, the one with the higher token stays. */
-    Change.Decision decide(RegisterValue written, RegisterValue current) {
+    ChangeFunction.Decision decide(RegisterValue written, RegisterValue current) {
         long own = Manifest.tokenOf(written).orElse(0);
         long other = Manifest.tokenOf(current).orElse(0);
         boolean loses =
                 own == other ? !isUnrelatedDelete(written, current) && Manifest.follows(current, written) : other > own;
         if (loses) {
-            return new Change.Refuse("superseded by " + current.id());
+            return new ChangeFunction.Refuse("superseded by " + current.id());
         } else if (current.isNone() && mayHideDelete) {
-            return new Change.Refuse("the file may have been deleted since the clusters met");
+            return new ChangeFunction.Refuse("the file may have been deleted since the clusters met");
         }
         // A delete leaves a file alone that the other cluster did not know.
         boolean isUnrelated = !current.absent() && !written.descendsFrom(current.id()) && own <= other;
         return written.absent() && isUnrelated
-                ? new Change.Keep()
-                : new Change.Write(written.payload(), written.absent(), own, written.ancestors());
+                ? new ChangeFunction.Keep()
+                : new ChangeFunction.Write(written.payload(), written.absent(), own, written.ancestors());
     }
 
     /** Whether the file was deleted here before the clusters met. That delete was of another file of the same name. */

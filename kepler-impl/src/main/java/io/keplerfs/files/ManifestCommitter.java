@@ -8,7 +8,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
@@ -32,12 +32,14 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
     record Terms(boolean isRetry, Durability durability, BallotWindow ballots, Duration timeout) {}
 
     /** Commits the first attempt to change a record of a reserved bucket, on a majority. */
-    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId version, Change change, Duration timeout) {
+    CompletableFuture<ChangeResult.Done> commit(
+            RegisterKey key, VersionId version, ChangeFunction change, Duration timeout) {
         return commit(key, version, change, new Terms(false, Durability.QUORUM, BallotWindow.ANY, timeout));
     }
 
     /** Commits a change. Fails with the public exception type of the outcome. */
-    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId version, Change change, Terms terms) {
+    CompletableFuture<ChangeResult.Done> commit(
+            RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
         boolean all = terms.durability == Durability.ALL;
         return node.ownership(terms.timeout)
                 .thenCompose(ready ->
@@ -46,15 +48,16 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
     }
 
     /** The change that removes a record if there is one, and tells whether there was. */
-    static Change removal(AtomicBoolean existed) {
+    static ChangeFunction removal(AtomicBoolean existed) {
         return current -> {
             existed.set(!current.absent());
-            return current.absent() ? new Change.Keep() : new Change.Write(new byte[0], true);
+            return current.absent() ? new ChangeFunction.Keep() : new ChangeFunction.Write(new byte[0], true);
         };
     }
 
     /** Commits a write that any number of nodes may have committed before, however long ago. The change must recognise that. */
-    CompletableFuture<ChangeResult.Done> repeat(RegisterKey key, VersionId version, Change change, Duration timeout) {
+    CompletableFuture<ChangeResult.Done> repeat(
+            RegisterKey key, VersionId version, ChangeFunction change, Duration timeout) {
         return node.registers()
                 .repeat(key, version, change, BallotWindow.ANY, timeout)
                 .thenCompose(outcome -> finish(key, version, outcome));

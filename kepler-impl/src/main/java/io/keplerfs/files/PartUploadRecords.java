@@ -15,7 +15,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.files.PartUploadRecord.Attempt;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -58,7 +58,7 @@ record PartUploadRecords(
                 options.metadata(),
                 WriteCondition.of(options),
                 Optional.empty());
-        return write(name, Change.overwriteWith(record.toBytes()), options.timeout())
+        return write(name, ChangeFunction.overwriteWith(record.toBytes()), options.timeout())
                 .thenApply(written -> name);
     }
 
@@ -116,8 +116,8 @@ record PartUploadRecords(
     /** Changes the state. Fails as unavailable if the record no longer has the state and attempt of {@code from}. */
     CompletableFuture<Void> become(
             PartUploadName name, PartUploadRecord from, State next, Optional<Attempt> attempt, Duration timeout) {
-        Change.Write write =
-                new Change.Write(from.become(next, attempt, node.nowMillis()).toBytes(), false);
+        ChangeFunction.Write write = new ChangeFunction.Write(
+                from.become(next, attempt, node.nowMillis()).toBytes(), false);
         return writeIf(
                 name, now -> now.state() == from.state() && now.attempt().equals(from.attempt()), write, timeout);
     }
@@ -131,18 +131,20 @@ record PartUploadRecords(
 
     /** Removes the record if it still meets the condition. Otherwise it fails as unavailable. */
     CompletableFuture<Void> removeIf(PartUploadName name, Predicate<PartUploadRecord> condition, Duration timeout) {
-        return writeIf(name, condition, new Change.Write(new byte[0], true), timeout);
+        return writeIf(name, condition, new ChangeFunction.Write(new byte[0], true), timeout);
     }
 
     private CompletableFuture<Void> writeIf(
-            PartUploadName name, Predicate<PartUploadRecord> condition, Change.Write write, Duration timeout) {
-        Change change = current ->
-                PartUploadRecord.of(current).filter(condition).isPresent() ? write : new Change.Refuse("changed");
+            PartUploadName name, Predicate<PartUploadRecord> condition, ChangeFunction.Write write, Duration timeout) {
+        ChangeFunction change =
+                current -> PartUploadRecord.of(current).filter(condition).isPresent()
+                        ? write
+                        : new ChangeFunction.Refuse("changed");
         return write(name, change, timeout);
     }
 
     /** Every failure counts as unavailable, because the other outcomes would seem to be about the file. */
-    private CompletableFuture<Void> write(PartUploadName name, Change change, Duration timeout) {
+    private CompletableFuture<Void> write(PartUploadName name, ChangeFunction change, Duration timeout) {
         return node.newId()
                 .thenCompose(id -> committer.commit(name.record(), id, change, timeout))
                 .thenAccept(done -> {})

@@ -2,7 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.PutOptions;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.RegisterValue;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -66,9 +66,9 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
      * A put under this condition, which stores the highest token so far. A put without a condition takes a single round trip
      * and cannot know that token. So the owners remember it beside the value.
      */
-    Change put(Manifest manifest) {
+    ChangeFunction put(Manifest manifest) {
         if (isNone()) {
-            return Change.overwriteWith(manifest.toBytes());
+            return ChangeFunction.overwriteWith(manifest.toBytes());
         }
         return current ->
                 decide(current, manifest.withToken(highestToken(current)).toBytes(), false);
@@ -80,7 +80,7 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
      *
      * @param existed set at every try to whether there is a file
      */
-    Change delete(WriteTime now, AtomicBoolean existed) {
+    ChangeFunction delete(WriteTime now, AtomicBoolean existed) {
         return current -> {
             existed.set(!current.absent());
             return decide(current, Manifest.tombstone(highestToken(current), now), true);
@@ -92,8 +92,10 @@ record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLo
         return stored.isPresent() && (token.isEmpty() || stored.getAsLong() > token.getAsLong()) ? stored : token;
     }
 
-    private Change.Decision decide(RegisterValue current, byte[] payload, boolean tombstone) {
-        Change.Write write = new Change.Write(payload, tombstone, token.orElse(0));
-        return violatedBy(current).<Change.Decision>map(Change.Refuse::new).orElse(write);
+    private ChangeFunction.Decision decide(RegisterValue current, byte[] payload, boolean tombstone) {
+        ChangeFunction.Write write = new ChangeFunction.Write(payload, tombstone, token.orElse(0));
+        return violatedBy(current)
+                .<ChangeFunction.Decision>map(ChangeFunction.Refuse::new)
+                .orElse(write);
     }
 }

@@ -11,7 +11,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * The registers that a {@link ChangeScan} has found, and the cursor as it moves past them. Used by one thread at a time.
@@ -23,6 +25,7 @@ public final class ChangeBatch {
     /** The registers of a batch, and of an owner's answer. Both have more if stamps are equal. */
     static final int SIZE = 128;
 
+    private final UUID cluster;
     private final ChangeCursor from;
     private final long began;
     private final List<Stamped> pages;
@@ -41,7 +44,8 @@ public final class ChangeBatch {
      * @param began the stamp of the time before the owners were asked
      * @param pages the answers in the order of the cursor's positions
      */
-    ChangeBatch(ChangeCursor from, long began, List<Stamped> pages) {
+    ChangeBatch(UUID cluster, ChangeCursor from, long began, List<Stamped> pages) {
+        this.cluster = cluster;
         this.from = from;
         this.began = began;
         this.pages = pages;
@@ -71,8 +75,22 @@ public final class ChangeBatch {
         return changed;
     }
 
+    /**
+     * Says why the subscriber cannot go on from its cursor.
+     *
+     * @param oldest the stamp from which the owners have kept all tombstones
+     */
+    public Optional<String> whyUnusable(long oldest) {
+        if (!from.cluster().equals(cluster)) {
+            return Optional.of("the cursor is of another cluster");
+        }
+        return from.complete() < oldest && missesTombstones()
+                ? Optional.of("the cursor is more than a week old, and the cluster has forgotten deletes since")
+                : Optional.empty();
+    }
+
     /** Whether an owner has removed a tombstone that lies behind its position. */
-    public boolean missesTombstones() {
+    private boolean missesTombstones() {
         return pages.stream().flatMap(page -> page.rows().stream()).anyMatch(row -> BallotFloor.isFloor(row.key()));
     }
 

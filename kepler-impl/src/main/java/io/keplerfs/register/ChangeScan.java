@@ -104,7 +104,7 @@ final class ChangeScan {
                 List<Stamped> pages = owners.stream()
                         .map(owner -> answers.getOrDefault(owner, Stamped.NONE))
                         .toList();
-                result.complete(new ChangeBatch(cursor, began, pages));
+                result.complete(new ChangeBatch(shards.get(0).cluster(), cursor, began, pages));
             } else if (!acceptors.pause(attempts++, deadline, ChangeScan.this::start)) {
                 fail(problem);
             }

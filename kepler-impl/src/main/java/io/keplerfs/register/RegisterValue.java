@@ -133,12 +133,12 @@ public record RegisterValue(
     }
 
     /** Makes the value of a write that depends on no earlier value. */
-    static RegisterValue first(VersionId id, long time, Change.Write write) {
+    static RegisterValue first(VersionId id, long time, ChangeFunction.Write write) {
         return new RegisterValue(id, time, write.known(), 0, write.tombstone(), write.fence(), write.payload());
     }
 
     /** Makes the value of a write on top of this one. */
-    RegisterValue successor(VersionId id, long time, Change.Write write) {
+    RegisterValue successor(VersionId id, long time, ChangeFunction.Write write) {
         if (isNone()) {
             return first(id, time, write);
         }

@@ -54,7 +54,7 @@ final class RegisterWrite {
             RegisterKey key,
             VersionId write,
             boolean mayHaveBeenSent,
-            Change change,
+            ChangeFunction change,
             boolean requireAll,
             boolean goesOnInDoubt,
             BallotWindow window,
@@ -170,7 +170,7 @@ final class RegisterWrite {
      * cannot hide a newer one.
      */
     private void acceptWithoutPrepare(OwnerSets ownerSets, Ballot ballot) {
-        if (task.change().apply(RegisterValue.NONE) instanceof Change.Write write) {
+        if (task.change().apply(RegisterValue.NONE) instanceof ChangeFunction.Write write) {
             RegisterValue value = RegisterValue.first(task.write(), time(ballot, write), write);
             send(ownerSets, ballot, value, lost -> retryNow(lost.toString()));
         } else {
@@ -192,12 +192,12 @@ final class RegisterWrite {
             return false;
         }
         RegisterValue current = promise.get().value();
-        Change.Decision decision = task.change().apply(current);
-        if (plantedBug == PlantedRegisterBug.REFUSE_FROM_CARRIED && decision instanceof Change.Refuse refuse) {
+        ChangeFunction.Decision decision = task.change().apply(current);
+        if (plantedBug == PlantedRegisterBug.REFUSE_FROM_CARRIED && decision instanceof ChangeFunction.Refuse refuse) {
             result.complete(new ChangeResult.Refused(refuse.reason(), current));
             return true;
         }
-        if (!(decision instanceof Change.Write write)) {
+        if (!(decision instanceof ChangeFunction.Write write)) {
             return false;
         }
         Ballot promised = promise.get().ballot();
@@ -315,17 +315,17 @@ final class RegisterWrite {
     }
 
     private void decide(Round round, Ballot ballot, RegisterValue current) {
-        Change.Decision decision = task.change().apply(current);
+        ChangeFunction.Decision decision = task.change().apply(current);
         // A value on which a majority agrees is chosen and need not be finished. The exception is an earlier attempt of
         // this write that may still surface. Only a newer ballot at a majority rules that out.
         boolean certain = isAgreed(round) && !mayHaveBeenAccepted();
-        if (decision instanceof Change.Write && current.time() >= ballot.time()) {
+        if (decision instanceof ChangeFunction.Write && current.time() >= ballot.time()) {
             // Two nodes wrote in the same tick. Another ballot keeps the order of versions strict.
             clock.observe(current.time());
             retryNow("another node wrote a version in the same tick");
-        } else if (decision instanceof Change.Write write) {
+        } else if (decision instanceof ChangeFunction.Write write) {
             send(round.ownerSets(), ballot, successor(current, ballot, write), this::retryLater);
-        } else if (decision instanceof Change.Refuse refuse) {
+        } else if (decision instanceof ChangeFunction.Refuse refuse) {
             ChangeResult refused = new ChangeResult.Refused(refuse.reason(), current);
             if (certain || plantedBug == PlantedRegisterBug.REFUSE_WITHOUT_FINISHING) {
                 result.complete(refused);
@@ -339,12 +339,12 @@ final class RegisterWrite {
         }
     }
 
-    private RegisterValue successor(RegisterValue current, Ballot ballot, Change.Write write) {
+    private RegisterValue successor(RegisterValue current, Ballot ballot, ChangeFunction.Write write) {
         RegisterValue before = plantedBug == PlantedRegisterBug.FORGET_ANCESTORS ? current.withoutAncestors() : current;
         return before.successor(task.write(), time(ballot, write), write);
     }
 
-    private long time(Ballot ballot, Change.Write write) {
+    private long time(Ballot ballot, ChangeFunction.Write write) {
         return plantedBug == PlantedRegisterBug.DELETE_AT_OWN_TIME && write.tombstone()
                 ? acceptors.loop().wallMillis() << 16
                 : ballot.time();

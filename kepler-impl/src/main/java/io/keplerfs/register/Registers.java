@@ -46,7 +46,7 @@ public final class Registers {
     /** How long a round waits for an owner. A healthy owner answers within an fsync. */
     public static final Duration ROUND_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Change KEEP = current -> new Change.Keep();
+    private static final ChangeFunction KEEP = current -> new ChangeFunction.Keep();
 
     private final Loop loop;
     private final HybridClock clock;
@@ -85,7 +85,7 @@ public final class Registers {
             RegisterKey key,
             VersionId id,
             boolean mayHaveBeenSent,
-            Change change,
+            ChangeFunction change,
             boolean requireAll,
             Duration timeout) {
         return change(key, id, mayHaveBeenSent, change, requireAll, BallotWindow.ANY, timeout);
@@ -101,7 +101,7 @@ public final class Registers {
             RegisterKey key,
             VersionId id,
             boolean mayHaveBeenSent,
-            Change change,
+            ChangeFunction change,
             boolean requireAll,
             BallotWindow window,
             Duration timeout) {
@@ -114,7 +114,7 @@ public final class Registers {
      * current value, which may have replaced it.
      */
     public CompletableFuture<ChangeResult> repeat(
-            RegisterKey key, VersionId id, Change change, BallotWindow window, Duration timeout) {
+            RegisterKey key, VersionId id, ChangeFunction change, BallotWindow window, Duration timeout) {
         Task task = new Task(key, id, true, change, false, true, window, acceptors.deadline(timeout));
         return onLoop(propose(task)::start);
     }
@@ -176,8 +176,7 @@ public final class Registers {
 
     /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */
     public CompletableFuture<Boolean> writeAgain(RegisterKey key, BallotWindow window, Duration timeout) {
-        Task task = new Task(key, VersionId.NONE, true, KEEP, false, true, window, acceptors.deadline(timeout));
-        return onLoop(propose(task)::start).thenApply(ChangeResult.Done.class::isInstance);
+        return onLoop(rewrite(key, window, timeout)::start).thenApply(ChangeResult.Done.class::isInstance);
     }
 
     /**
@@ -268,17 +267,15 @@ public final class Registers {
                 return completedFuture(found.value());
             }
             clock.observe(seen.time());
-            Task task = new Task(
-                    key,
-                    VersionId.NONE,
-                    true,
-                    KEEP,
-                    false,
-                    true,
-                    BallotWindow.from(seen.time() + 1),
-                    acceptors.deadline(timeout));
-            return propose(task).start().thenCompose(ChangeResult::requireDone).thenApply(ChangeResult.Done::value);
+            return rewrite(key, BallotWindow.from(seen.time() + 1), timeout)
+                    .start()
+                    .thenCompose(ChangeResult::requireDone)
+                    .thenApply(ChangeResult.Done::value);
         });
+    }
+
+    private RegisterWrite rewrite(RegisterKey key, BallotWindow window, Duration timeout) {
+        return propose(new Task(key, VersionId.NONE, true, KEEP, false, true, window, acceptors.deadline(timeout)));
     }
 
     private RegisterWrite propose(Task task) {

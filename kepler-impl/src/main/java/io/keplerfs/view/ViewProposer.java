@@ -4,7 +4,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.monitor.Eviction;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.Registers;
 import io.keplerfs.rpc.Rpc;
@@ -226,10 +226,10 @@ public final class ViewProposer {
                 });
     }
 
-    private static Change decideOnce(View proposal) {
+    private static ChangeFunction decideOnce(View proposal) {
         return current -> current.absent()
-                ? new Change.Write(proposal.toBytes(), false)
-                : new Change.Refuse("this epoch is decided already");
+                ? new ChangeFunction.Write(proposal.toBytes(), false)
+                : new ChangeFunction.Refuse("this epoch is decided already");
     }
 
     private void adopt(View before, View decided) {

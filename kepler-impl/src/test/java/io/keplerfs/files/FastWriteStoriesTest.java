@@ -15,7 +15,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
 import io.keplerfs.replication.ReplicationQueue;
@@ -204,7 +204,8 @@ class FastWriteStoriesTest {
                         cluster.look(3, tables -> tables.register(key)).value())
                 .payload();
         VersionId id = cluster.await(registers.newVersion());
-        cluster.await(registers.change(key, id, false, Change.overwriteWith(earlier), false, Duration.ofSeconds(5)));
+        cluster.await(
+                registers.change(key, id, false, ChangeFunction.overwriteWith(earlier), false, Duration.ofSeconds(5)));
         isolate(cluster, 1);
         cluster.pass(HOUR);
         heal(cluster);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.memory.MemoryStore;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
@@ -40,8 +40,8 @@ class FastWritesTest {
     }
 
     private void write() {
-        Change.Write tombstone =
-                new Change.Write(Manifest.tombstone(OptionalLong.empty(), new WriteTime(1, 1, true)), true);
+        ChangeFunction.Write tombstone =
+                new ChangeFunction.Write(Manifest.tombstone(OptionalLong.empty(), new WriteTime(1, 1, true)), true);
         var written = fast.write(
                 KEY,
                 VERSION,
@@ -83,8 +83,8 @@ class FastWritesTest {
     @Test
     void aWriteToAFailingDiskHasAnUnknownOutcome() {
         store.close();
-        Change.Write write =
-                new Change.Write(Manifest.tombstone(OptionalLong.empty(), new WriteTime(1, 1, true)), true);
+        ChangeFunction.Write write =
+                new ChangeFunction.Write(Manifest.tombstone(OptionalLong.empty(), new WriteTime(1, 1, true)), true);
         var written = fast.write(KEY, VERSION, false, write, tables -> {});
         world.runUntil(written::isDone, Duration.ofSeconds(1));
 

@@ -6,7 +6,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.sim.Figure;
 import io.keplerfs.spi.Pin;
@@ -171,8 +171,8 @@ class HugeFileTest {
         Manifest manifest = cluster.await(chunker.store(source));
         assertThat(upload.owners()).hasSize(1);
         RegisterKey key = new BucketRecord(0, BucketRecord.DEFAULT_SHARDS).registerOf(VirtualCluster.BUCKET, "huge");
-        ChangeResult outcome = cluster.await(
-                node.registers().change(key, version, false, Change.overwriteWith(manifest.toBytes()), false, TIMEOUT));
+        ChangeResult outcome = cluster.await(node.registers()
+                .change(key, version, false, ChangeFunction.overwriteWith(manifest.toBytes()), false, TIMEOUT));
         assertThat(outcome).isInstanceOf(ChangeResult.Done.class);
         return manifest.toBytes().length;
     }

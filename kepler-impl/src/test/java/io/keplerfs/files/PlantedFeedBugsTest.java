@@ -16,7 +16,7 @@ class PlantedFeedBugsTest {
             view/RegisterTransfer; i < stamps.size(); false; ChangeFeedTest#newOwnersRepeatNothingThatWasReadLongAgo
             register/ChangeCursor; CLOCK_MARGIN, Math::min; CLOCK_MARGIN, Math::max; ChangeFeedTest#anUnreadChangeIsFoundAfterAllItsOwnersWereReplaced
             register/TombstoneRemovalRpc; stamp == 0 ||; true ||; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
-            files/ChangeFeed; batch.missesTombstones(); false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
+            register/ChangeBatch; && missesTombstones(); && false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
             """)
     void aPlantedBugIsFound(String file, String right, String wrong, String test, @TempDir Path directory)
             throws Exception {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class AcceptorTest {
     private static final RegisterKey KEY = new RegisterKey("photos", 3, "a");
     private static final RegisterRow UNTOUCHED = RegisterRow.untouched(KEY);
-    private static final Change.Write WRITE = new Change.Write(new byte[] {1, 2}, false);
+    private static final ChangeFunction.Write WRITE = new ChangeFunction.Write(new byte[] {1, 2}, false);
 
     private static Ballot ballot(long time) {
         return new Ballot(time, new NodeId(new UUID(0, 1)));
@@ -186,7 +186,7 @@ class AcceptorTest {
 
     @Test
     void theHighestFenceIsRememberedAndMovesWithTheRegister() {
-        RegisterValue fenced = RegisterValue.first(id(5), 5, new Change.Write(new byte[] {1}, false, 7));
+        RegisterValue fenced = RegisterValue.first(id(5), 5, new ChangeFunction.Write(new byte[] {1}, false, 7));
         RegisterRow row = accepted(accepted(UNTOUCHED, 5, fenced), 6, value(6));
 
         assertThat(((Promised) Acceptor.prepare(row, ballot(7), id(0)).answer()).fence())
@@ -200,7 +200,7 @@ class AcceptorTest {
 
     @Test
     void aSuccessorKeepsTheFenceAndItsBytesSayIt() {
-        RegisterValue fenced = RegisterValue.first(id(5), 5, new Change.Write(new byte[] {1}, false, 7));
+        RegisterValue fenced = RegisterValue.first(id(5), 5, new ChangeFunction.Write(new byte[] {1}, false, 7));
 
         RegisterValue next = fenced.successor(id(6), 6, WRITE);
 

@@ -145,7 +145,7 @@ class ListingFigures {
     }
 
     private void load(Store store, long time, IntPredicate which, boolean tombstones) {
-        Change.Write write = new Change.Write(new byte[tombstones ? 20 : 150], tombstones);
+        ChangeFunction.Write write = new ChangeFunction.Write(new byte[tombstones ? 20 : 150], tombstones);
         Ballot ballot = new Ballot(time, ids.get(0));
         inBatches(store, which, (tables, file) -> {
             RegisterValue value = RegisterValue.first(new VersionId(new UUID(time, file)), time, write);

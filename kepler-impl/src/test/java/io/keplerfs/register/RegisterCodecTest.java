@@ -102,9 +102,9 @@ class RegisterCodecTest {
 
     @Test
     void theBytesOfAValueAreTheOnesDrawnInItsComment() {
-        RegisterValue parent = RegisterValue.first(ID, 5, new Change.Write(new byte[0], true));
-        RegisterValue value =
-                parent.successor(new VersionId(new UUID(0, 9)), 6, new Change.Write(new byte[] {(byte) 0xab}, false));
+        RegisterValue parent = RegisterValue.first(ID, 5, new ChangeFunction.Write(new byte[0], true));
+        RegisterValue value = parent.successor(
+                new VersionId(new UUID(0, 9)), 6, new ChangeFunction.Write(new byte[] {(byte) 0xab}, false));
 
         assertThat(HexFormat.of().formatHex(value.encode()))
                 .isEqualTo("01" + "00" + "00000000000000000000000000000009" + "0000000000000006" + "0000000000000000"
@@ -120,7 +120,7 @@ class RegisterCodecTest {
     @Test
     void aValueThatIsTooLargeOrOfAnUnknownFormatIsRefused() {
         byte[] large = new byte[RegisterValue.MAX_PAYLOAD_BYTES + 1];
-        assertThatThrownBy(() -> RegisterValue.first(ID, 1, new Change.Write(large, false)))
+        assertThatThrownBy(() -> RegisterValue.first(ID, 1, new ChangeFunction.Write(large, false)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("1048577");
         assertThatThrownBy(() -> RegisterValue.decode(new byte[] {9, 0, 1}))

@@ -67,7 +67,7 @@ class SmallPutFigures {
     private static boolean put(Store.Transaction tables, int file, long time) {
         String name = "file-" + file;
         RegisterKey key = new RegisterKey("photos", Math.floorMod(name.hashCode(), SHARDS), name);
-        Change.Write write = new Change.Write(new byte[VALUE_BYTES], false);
+        ChangeFunction.Write write = new ChangeFunction.Write(new byte[VALUE_BYTES], false);
         RegisterValue value = RegisterValue.first(new VersionId(new UUID(time, file)), time, write);
         Ballot ballot = new Ballot(time, NODE);
         Acceptor.Step step =

@@ -9,7 +9,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class WriteHistoryTest {
-    private static final Change.Write WRITE = new Change.Write(new byte[0], false);
+    private static final ChangeFunction.Write WRITE = new ChangeFunction.Write(new byte[0], false);
 
     private static VersionId id(int number) {
         return new VersionId(new UUID(9, number));

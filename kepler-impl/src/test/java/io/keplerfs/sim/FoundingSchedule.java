@@ -1,6 +1,6 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.Registers;
 import io.keplerfs.sim.SimNetwork.Weather;
@@ -121,7 +121,7 @@ final class FoundingSchedule implements ViewNode.World {
                             new RegisterKey("photos", 0, node.info().label()),
                             new VersionId(new UUID(9, random.nextLong())),
                             false,
-                            Change.overwriteWith(new byte[1]),
+                            ChangeFunction.overwriteWith(new byte[1]),
                             false,
                             PATIENCE)
                     .thenAccept(result -> written = result instanceof ChangeResult.Done);

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.UnavailableException;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.ListResult.Entry;
@@ -34,7 +34,7 @@ class ListingTest {
     private final SimCluster cluster = new SimCluster();
     private int writes;
 
-    private void write(String key, Change change) {
+    private void write(String key, ChangeFunction change) {
         RegisterKey register = new RegisterKey("photos", Math.floorMod(key.hashCode(), SHARDS), key);
         ChangeResult result =
                 cluster.await(cluster.at(4).change(register, version(++writes), false, change, false, TIMEOUT));
@@ -42,7 +42,7 @@ class ListingTest {
     }
 
     private void put(String key) {
-        write(key, Change.overwriteWith(bytes("of " + key)));
+        write(key, ChangeFunction.overwriteWith(bytes("of " + key)));
     }
 
     private ListResult page(String prefix, String after, int limit) {
@@ -98,7 +98,7 @@ class ListingTest {
         put("b");
         cluster.pass(Duration.ofMillis(20));
         cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && to.equals(id(1)) ? Courier.LOST : 0);
-        write("a", Change.toTombstone(new byte[0]));
+        write("a", ChangeFunction.toTombstone(new byte[0]));
         for (int reader = 1; reader <= 5; reader++) {
             ListResult result =
                     cluster.await(cluster.at(reader).list("photos", SHARDS, new Fold("", ""), "", 10, true, TIMEOUT));
@@ -167,7 +167,7 @@ class ListingTest {
                 files.add("gone/%02d".formatted(i));
             }
             files.forEach(this::put);
-            without(absent, () -> files.forEach(file -> write(file, Change.toTombstone(new byte[0]))));
+            without(absent, () -> files.forEach(file -> write(file, ChangeFunction.toTombstone(new byte[0]))));
             assertFolded("", 100, "kept/", "z");
             assertFolded("", 1, "kept/", "z");
         }
@@ -181,7 +181,7 @@ class ListingTest {
         put("b/1");
         without(1, () -> {
             for (int i = 0; i < 39; i++) {
-                write("a/%02d".formatted(i), Change.toTombstone(new byte[0]));
+                write("a/%02d".formatted(i), ChangeFunction.toTombstone(new byte[0]));
             }
         });
 
@@ -209,8 +209,8 @@ class ListingTest {
         for (int owner = 1; owner <= 3; owner++) {
             put("a/1");
             put("b/1");
-            write("a/1", Change.toTombstone(new byte[0]));
-            write("b/1", Change.toTombstone(new byte[0]));
+            write("a/1", ChangeFunction.toTombstone(new byte[0]));
+            write("b/1", ChangeFunction.toTombstone(new byte[0]));
             // Its tombstones are older than the files that the others list.
             without(owner, () -> {
                 put("a/1");
@@ -249,7 +249,7 @@ class ListingTest {
                     assertFolded(prefix, 1 + random.nextInt(4), names);
                 }
             }
-            files.forEach(file -> write(file, Change.toTombstone(new byte[0])));
+            files.forEach(file -> write(file, ChangeFunction.toTombstone(new byte[0])));
         }
     }
 
@@ -258,7 +258,7 @@ class ListingTest {
             put(file);
             files.add(file);
         } else {
-            write(file, Change.toTombstone(new byte[0]));
+            write(file, ChangeFunction.toTombstone(new byte[0]));
             files.remove(file);
         }
     }
@@ -285,7 +285,7 @@ class ListingTest {
         }
         without(1, () -> {
             for (int i = 0; i < 10; i++) {
-                write("gone/" + i, Change.toTombstone(new byte[0]));
+                write("gone/" + i, ChangeFunction.toTombstone(new byte[0]));
             }
         });
         without(2, () -> {
@@ -296,7 +296,7 @@ class ListingTest {
         });
         without(3, () -> {
             for (int i = 0; i < 10; i++) {
-                write("gone/back" + i, Change.toTombstone(new byte[0]));
+                write("gone/back" + i, ChangeFunction.toTombstone(new byte[0]));
             }
         });
 
@@ -316,7 +316,7 @@ class ListingTest {
     @Test
     void aPageFullOfTombstonesIsNotTheEnd() {
         for (int i = 100; i < 300; i++) {
-            write("k" + i, Change.toTombstone(new byte[0]));
+            write("k" + i, ChangeFunction.toTombstone(new byte[0]));
         }
         put("z");
 
@@ -325,10 +325,10 @@ class ListingTest {
 
     @Test
     void aFileWithAFencingTokenIsListedAndItsTombstoneIsNot() {
-        write("a", current -> new Change.Write(bytes("of a"), false, 7));
-        write("b", current -> new Change.Write(bytes("of b"), false, 7));
-        write("b", Change.toTombstone(new byte[0]));
-        write("c", current -> new Change.Write(bytes("of c"), true, 7));
+        write("a", current -> new ChangeFunction.Write(bytes("of a"), false, 7));
+        write("b", current -> new ChangeFunction.Write(bytes("of b"), false, 7));
+        write("b", ChangeFunction.toTombstone(new byte[0]));
+        write("c", current -> new ChangeFunction.Write(bytes("of c"), true, 7));
         put("a");
 
         assertThat(keys(page("", "", 10))).containsExactly("a");
@@ -337,7 +337,7 @@ class ListingTest {
     @Test
     void aFileWhoseFenceMovedWithItToNewOwnersIsListed() {
         RegisterKey register = SimCluster.KEY;
-        Change fenced = current -> new Change.Write(bytes("of it"), false, 7);
+        ChangeFunction fenced = current -> new ChangeFunction.Write(bytes("of it"), false, 7);
         assertThat(cluster.await(cluster.at(4).change(register, version(1), false, fenced, false, TIMEOUT)))
                 .isInstanceOf(ChangeResult.Done.class);
         cluster.pass(Duration.ofMillis(20));
@@ -355,7 +355,7 @@ class ListingTest {
     void withoutPayloadOnlySummariesTravel() {
         WireWriter payload = Summary.begin(new WireWriter().text("a photo"));
         byte[] summary = payload.toBytes();
-        write("a", Change.overwriteWith(payload.raw(new byte[4096]).toBytes()));
+        write("a", ChangeFunction.overwriteWith(payload.raw(new byte[4096]).toBytes()));
         ListResult result =
                 cluster.await(cluster.at(5).list("photos", SHARDS, new Fold("", ""), "", 10, false, TIMEOUT));
 
@@ -369,7 +369,7 @@ class ListingTest {
     @Test
     void largeRowsAreCutIntoSeveralAnswers() {
         for (int i = 10; i < 20; i++) {
-            write("k" + i, Change.overwriteWith(new byte[1 << 20]));
+            write("k" + i, ChangeFunction.overwriteWith(new byte[1 << 20]));
         }
 
         assertThat(keys(page("", "", 100))).hasSize(10);

@@ -7,7 +7,7 @@ import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.rpc.MessageKind;
@@ -84,7 +84,7 @@ class RegisterScenarioTest {
         long ahead =
                 cluster.node(4).process().wallMillis() + Duration.ofMinutes(30).toMillis();
         VersionId id = VersionId.notBefore(ahead, 1);
-        Change change = Change.overwriteWith(new byte[] {1});
+        ChangeFunction change = ChangeFunction.overwriteWith(new byte[] {1});
         assertThat(cluster.await(cluster.at(4).change(KEY, id, false, change, false, TIMEOUT)))
                 .isInstanceOf(ChangeResult.Done.class);
         for (int i = 1; i <= 100; i++) {
@@ -97,16 +97,16 @@ class RegisterScenarioTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aFirstAttemptThatArrivesAfterItsRepetitionChangesNothing(boolean unconditional) {
-        Change change = unconditional
-                ? Change.overwriteWith(new byte[] {1})
-                : current -> new Change.Write(new byte[] {1}, false);
+        ChangeFunction change = unconditional
+                ? ChangeFunction.overwriteWith(new byte[] {1})
+                : current -> new ChangeFunction.Write(new byte[] {1}, false);
 
         assertThat(currentAfterALateFirstAttempt(PlantedBugs.NONE, change)).isEqualTo(version(2));
         assertThat(currentAfterALateFirstAttempt(PlantedBugs.of("TRUST_LATE_FIRST_ATTEMPTS"), change))
                 .isEqualTo(version(1));
     }
 
-    private static VersionId currentAfterALateFirstAttempt(PlantedBugs bugs, Change change) {
+    private static VersionId currentAfterALateFirstAttempt(PlantedBugs bugs, ChangeFunction change) {
         SimCluster cluster = new SimCluster(bugs);
         cluster.pass(Duration.ofSeconds(2));
         assertThat(cluster.await(cluster.at(4).change(KEY, version(1), true, change, false, TIMEOUT)))
@@ -244,7 +244,8 @@ class RegisterScenarioTest {
         cluster.put(1, 1);
         cluster.pass(Duration.ofMillis(20));
         cluster.network.courier((from, to, kind) -> to.equals(id(2)) && kind == MessageKind.ACCEPT ? 0 : Courier.LOST);
-        cluster.await(cluster.at(5).change(KEY, version(2), false, Change.overwriteWith(new byte[1]), false, SHORT));
+        cluster.await(
+                cluster.at(5).change(KEY, version(2), false, ChangeFunction.overwriteWith(new byte[1]), false, SHORT));
         cluster.network.courier((from, to, kind) ->
                 to.equals(id(3)) || (kind == MessageKind.PREPARE && to.equals(id(1))) ? 0 : Courier.LOST);
         cluster.await(cluster.at(5).change(KEY, version(3), false, SimCluster.swap(1, 3), false, SHORT));

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ChangeResult.Done;
 import io.keplerfs.register.ChangeResult.Indeterminate;
@@ -55,7 +55,7 @@ class RegistersTest {
     }
 
     private ChangeResult put(int node, int version, boolean sentBefore, boolean all, Duration timeout) {
-        Change change = Change.overwriteWith(bytes("v" + version));
+        ChangeFunction change = ChangeFunction.overwriteWith(bytes("v" + version));
         return cluster.await(cluster.at(node).change(KEY, version(version), sentBefore, change, all, timeout));
     }
 
@@ -251,11 +251,11 @@ class RegistersTest {
     @Test
     void aRetryOfAnOverwrittenWriteDoesNotReplaceAVersionOfAFormerCluster() {
         VersionId write = VersionId.notBefore(cluster.node(4).wallMillis(), 1);
-        Change change = Change.overwriteWith(bytes("first"));
+        ChangeFunction change = ChangeFunction.overwriteWith(bytes("first"));
         done(cluster.await(cluster.at(4).change(KEY, write, false, change, false, TIMEOUT)));
         done(cluster.put(5, 2));
-        Change handOver =
-                current -> new Change.Write(bytes("v3"), false, 0, List.of(new RegisterValue.PastWrite(version(9), 1)));
+        ChangeFunction handOver = current ->
+                new ChangeFunction.Write(bytes("v3"), false, 0, List.of(new RegisterValue.PastWrite(version(9), 1)));
         done(cluster.await(cluster.at(5).change(KEY, version(3), false, handOver, false, TIMEOUT)));
 
         assertThat(cluster.await(cluster.at(4).change(KEY, write, true, change, false, TIMEOUT)))
@@ -285,7 +285,7 @@ class RegistersTest {
     private static final int MORE_THAN_OWNERS_REMEMBER = 100;
 
     private ChangeResult put(int node, VersionId version, boolean sentBefore) {
-        Change change = Change.overwriteWith(version.toString().getBytes(StandardCharsets.US_ASCII));
+        ChangeFunction change = ChangeFunction.overwriteWith(version.toString().getBytes(StandardCharsets.US_ASCII));
         return cluster.await(cluster.at(node).change(KEY, version, sentBefore, change, false, TIMEOUT));
     }
 
@@ -332,7 +332,7 @@ class RegistersTest {
     @Test
     void aCachedPromiseIsUsedForANewId() {
         build(4, 1);
-        Change change = current -> SimCluster.written(2);
+        ChangeFunction change = current -> SimCluster.written(2);
         VersionId timed = versionNow(4);
 
         assertThat(roundTrips(
@@ -343,8 +343,8 @@ class RegistersTest {
     @Test
     void ofTwoWritersOnOneBaseOneIsRefusedAndToldTheCurrentVersion() {
         cluster.put(1, 1);
-        Change first = SimCluster.swap(1, 2);
-        Change second = SimCluster.swap(1, 3);
+        ChangeFunction first = SimCluster.swap(1, 2);
+        ChangeFunction second = SimCluster.swap(1, 3);
         CompletableFuture<ChangeResult> one = cluster.at(4).change(KEY, version(2), false, first, false, TIMEOUT);
         CompletableFuture<ChangeResult> two = cluster.at(5).change(KEY, version(3), false, second, false, TIMEOUT);
         List<ChangeResult> outcomes = List.of(cluster.await(one), cluster.await(two));
@@ -383,7 +383,7 @@ class RegistersTest {
     @Test
     void aTombstoneKeepsItsPayload() {
         cluster.put(4, 1);
-        Change erase = Change.toTombstone(bytes("token 7"));
+        ChangeFunction erase = ChangeFunction.toTombstone(bytes("token 7"));
         done(cluster.await(cluster.at(4).change(KEY, version(2), false, erase, false, TIMEOUT)));
 
         assertThat(cluster.read(5).absent()).isTrue();
@@ -447,7 +447,13 @@ class RegistersTest {
     void aMessageThatWasUnderWayWhenItsFateWasSealedIsPowerless() {
         cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && from.equals(id(5)) ? 400 : 0);
         CompletableFuture<ChangeResult> slow = cluster.at(5)
-                .change(KEY, version(1), false, Change.overwriteWith(bytes("slow")), false, Duration.ofMillis(200));
+                .change(
+                        KEY,
+                        version(1),
+                        false,
+                        ChangeFunction.overwriteWith(bytes("slow")),
+                        false,
+                        Duration.ofMillis(200));
         cluster.pass(Duration.ofMillis(10));
         assertThat(fate(5, 1)).isEqualTo(Fate.NEVER);
         cluster.await(slow);
@@ -539,7 +545,7 @@ class RegistersTest {
     }
 
     private void delete(int node, int version) {
-        Change change = current -> new Change.Write(new byte[0], true);
+        ChangeFunction change = current -> new ChangeFunction.Write(new byte[0], true);
         assertThat(cluster.await(cluster.at(node).change(KEY, version(version), false, change, false, TIMEOUT)))
                 .isInstanceOf(Done.class);
     }
@@ -587,9 +593,9 @@ class RegistersTest {
     }
 
     private ChangeResult fenced(int node, int version, long token) {
-        Change change = current -> current.fence() <= token
-                ? new Change.Write(bytes("v" + version), false, token)
-                : new Change.Refuse("token " + current.fence() + " is higher");
+        ChangeFunction change = current -> current.fence() <= token
+                ? new ChangeFunction.Write(bytes("v" + version), false, token)
+                : new ChangeFunction.Refuse("token " + current.fence() + " is higher");
         return cluster.await(cluster.at(node).change(KEY, version(version), false, change, false, TIMEOUT));
     }
 
@@ -635,7 +641,7 @@ class RegistersTest {
         long begin = (cluster.node(4).process().wallMillis() + 1_000) << 16;
         cluster.pass(Duration.ofMillis(1_500));
 
-        Change change = current -> SimCluster.written(2);
+        ChangeFunction change = current -> SimCluster.written(2);
         BallotWindow window = BallotWindow.from(begin);
         assertThat(roundTrips(() -> assertThat(cluster.await(
                                 cluster.at(4).change(KEY, version(2), false, change, false, window, TIMEOUT)))
@@ -666,8 +672,8 @@ class RegistersTest {
     @Test
     void aTombstoneIsNotRemovedWhileAnOwnerRemembersAFence() {
         assertThat(fenced(4, 1, 7)).isInstanceOf(Done.class);
-        assertThat(cluster.await(
-                        cluster.at(4).change(KEY, version(2), false, Change.toTombstone(new byte[0]), true, TIMEOUT)))
+        assertThat(cluster.await(cluster.at(4)
+                        .change(KEY, version(2), false, ChangeFunction.toTombstone(new byte[0]), true, TIMEOUT)))
                 .isInstanceOf(Done.class);
         cluster.pass(Duration.ofSeconds(1));
         RegisterRow row = cluster.node(1).store().onDisk(KEY);

@@ -4,7 +4,7 @@ import static io.keplerfs.sim.SimCluster.KEY;
 import static io.keplerfs.sim.SimCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
@@ -49,8 +49,9 @@ class RivalsTest {
     }
 
     private CompletableFuture<ChangeResult> replace(int node, RegisterValue base) {
-        Change change = current ->
-                current.id().equals(base.id()) ? SimCluster.written(1) : new Change.Refuse("another came first");
+        ChangeFunction change = current -> current.id().equals(base.id())
+                ? SimCluster.written(1)
+                : new ChangeFunction.Refuse("another came first");
         return cluster.at(node)
                 .newVersion()
                 .thenCompose((VersionId id) -> cluster.at(node).change(KEY, id, false, change, false, TIMEOUT));

@@ -3,7 +3,7 @@ package io.keplerfs.sim;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
@@ -173,7 +173,7 @@ final class SimClient {
 
     private void change(Call call, boolean again, Runnable then) {
         Duration timeout = timeout();
-        Change change = change(call);
+        ChangeFunction change = change(call);
         boolean all = random.nextInt(8) == 0;
         long tried = loop.nowNanos();
         this.<ChangeResult>onNode(registers -> registers.change(key, call.id, again, change, all, timeout), outcome -> {
@@ -189,17 +189,19 @@ final class SimClient {
         });
     }
 
-    private Change change(Call call) {
-        Change.Write write = new Change.Write(call.id.toString().getBytes(StandardCharsets.US_ASCII), false);
+    private ChangeFunction change(Call call) {
+        ChangeFunction.Write write =
+                new ChangeFunction.Write(call.id.toString().getBytes(StandardCharsets.US_ASCII), false);
         return switch (call.kind) {
-            case PUT -> Change.overwriteWith(write.payload());
-            case ERASE -> Change.toTombstone(new byte[0]);
-            case SWAP -> current -> current.id().equals(call.base) ? write : new Change.Refuse("is " + current.id());
+            case PUT -> ChangeFunction.overwriteWith(write.payload());
+            case ERASE -> ChangeFunction.toTombstone(new byte[0]);
+            case SWAP ->
+                current -> current.id().equals(call.base) ? write : new ChangeFunction.Refuse("is " + current.id());
             case FENCED ->
                 current -> current.fence() <= call.token
-                        ? new Change.Write(write.payload(), false, call.token)
-                        : new Change.Refuse("token " + current.fence() + " is higher");
-            case CREATE -> current -> current.absent() ? write : new Change.Refuse("is there");
+                        ? new ChangeFunction.Write(write.payload(), false, call.token)
+                        : new ChangeFunction.Refuse("token " + current.fence() + " is higher");
+            case CREATE -> current -> current.absent() ? write : new ChangeFunction.Refuse("is there");
             case BUILD, GET -> current -> write;
         };
     }

@@ -2,7 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
@@ -84,7 +84,12 @@ final class SimCluster {
 
     CompletableFuture<ChangeResult> putLater(int node, int version) {
         return at(node).change(
-                        KEY, version(version), false, Change.overwriteWith(bytes("v" + version)), false, TIMEOUT);
+                        KEY,
+                        version(version),
+                        false,
+                        ChangeFunction.overwriteWith(bytes("v" + version)),
+                        false,
+                        TIMEOUT);
     }
 
     /** Writes on top of the current value. */
@@ -96,12 +101,13 @@ final class SimCluster {
         return await(at(node).change(KEY, version(version), false, swap(base, version), false, TIMEOUT));
     }
 
-    static Change swap(int base, int version) {
-        return current -> current.id().equals(version(base)) ? written(version) : new Change.Refuse("it is " + current);
+    static ChangeFunction swap(int base, int version) {
+        return current ->
+                current.id().equals(version(base)) ? written(version) : new ChangeFunction.Refuse("it is " + current);
     }
 
-    static Change.Write written(int version) {
-        return new Change.Write(bytes("v" + version), false);
+    static ChangeFunction.Write written(int version) {
+        return new ChangeFunction.Write(bytes("v" + version), false);
     }
 
     RegisterValue read(int node) {

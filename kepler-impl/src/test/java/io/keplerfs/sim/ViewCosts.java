@@ -2,7 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.rpc.MessageKind;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
@@ -71,7 +71,7 @@ final class ViewCosts implements ViewNode.World {
                         key,
                         new VersionId(new UUID(9, key.shard())),
                         false,
-                        Change.overwriteWith(new byte[VALUE_BYTES]),
+                        ChangeFunction.overwriteWith(new byte[VALUE_BYTES]),
                         false,
                         Duration.ofSeconds(5)));
         run(Duration.ofMillis(100));

@@ -1,6 +1,6 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.Change;
+import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.Registers;
 import io.keplerfs.ring.Ring;
@@ -167,7 +167,7 @@ final class ViewScript implements ViewNode.World {
                 key,
                 version,
                 false,
-                Change.overwriteWith(text.getBytes(StandardCharsets.UTF_8)),
+                ChangeFunction.overwriteWith(text.getBytes(StandardCharsets.UTF_8)),
                 false,
                 Duration.ofSeconds(5));
     }

@@ -7,7 +7,7 @@ import java.util.List;
  * a newer value. It must be quick and depend on its argument alone.
  */
 @FunctionalInterface
-public interface Change {
+public interface ChangeFunction {
     Decision apply(RegisterValue current);
 
     /**
@@ -19,17 +19,17 @@ public interface Change {
     }
 
     /** Writes the payload over any value. */
-    static Change overwriteWith(byte[] payload) {
+    static ChangeFunction overwriteWith(byte[] payload) {
         return always(new Write(payload, false));
     }
 
     /** Writes a tombstone over any value. */
-    static Change toTombstone(byte[] payload) {
+    static ChangeFunction toTombstone(byte[] payload) {
         return always(new Write(payload, true));
     }
 
-    private static Change always(Write write) {
-        return new Change() {
+    private static ChangeFunction always(Write write) {
+        return new ChangeFunction() {
             @Override
             public Decision apply(RegisterValue current) {
                 return write;
