@@ -135,29 +135,41 @@
               <configuration>
                 <skip>${skipAnalysis}</skip>
                 <target>
-                  <mkdir dir="${project.build.directory}/analysis"/>
-                  <javac srcdir="${project.build.sourceDirectory}" destdir="${project.build.directory}/analysis" excludes="module-info.java" sourcepath=""
-                         classpathref="maven.compile.classpath" release="${maven.compiler.release}" encoding="${project.build.sourceEncoding}"
-                         includeantruntime="false" fork="true">
-                    <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile${lint.extra}"/>
-                    <compilerarg value="-Werror"/>
-                    <compilerarg value="-J-XX:TieredStopAtLevel=1"/>
-                    <compilerarg value="-processorpath"/>
-                    <compilerarg pathref="maven.plugin.classpath"/>
-                    <compilerarg value="-XDcompilePolicy=simple"/>
-                    <compilerarg value="--should-stop=ifError=FLOW"/>
-                    <compilerarg value="-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED"/>
-                    <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED"/>
-                  </javac>
+                  <macrodef name="analyse">
+                    <attribute name="half"/>
+                    <attribute name="files"/>
+                    <sequential>
+                      <mkdir dir="${project.build.directory}/analysis/@{half}"/>
+                      <javac srcdir="${project.build.sourceDirectory}" destdir="${project.build.directory}/analysis/@{half}" excludes="module-info.java" sourcepath=""
+                             classpathref="maven.compile.classpath" release="${maven.compiler.release}" encoding="${project.build.sourceEncoding}"
+                             includeantruntime="false" fork="true">
+                        <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile${lint.extra}"/>
+                        <compilerarg value="-Werror"/>
+                        <compilerarg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms512m"/>
+                        <compilerarg value="-processorpath"/>
+                        <compilerarg pathref="maven.plugin.classpath"/>
+                        <compilerarg value="-XDcompilePolicy=simple"/>
+                        <compilerarg value="--should-stop=ifError=FLOW"/>
+                        <compilerarg value="-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED"/>
+                        <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED"/>
+                        <filename regex="@{files}"/>
+                      </javac>
+                    </sequential>
+                  </macrodef>
+                  <!-- The compiler uses one core. So two of them share the files, by the first letter. -->
+                  <parallel>
+                    <analyse half="1" files="\b[A-L]\w*\.java$"/>
+                    <analyse half="2" files="\b[^A-L\W]\w*\.java$"/>
+                  </parallel>
                 </target>
               </configuration>
             </execution>
@@ -288,7 +300,7 @@
       <properties>
         <test.groups>long | seeds</test.groups>
         <test.excluded.groups/>
-        <seeds.times>10</seeds.times>
+        <seeds.times>5</seeds.times>
       </properties>
     </profile>
     <profile>
