@@ -83,7 +83,9 @@ final class Browser implements AutoCloseable {
             // Chromium itself logs each 412 and each call to a dead node. The page cannot prevent that.
             boolean isFailedCall = entry.get("source").getAsString().equals("network")
                     && String.valueOf(entry.get("url")).contains("/v1/");
-            if (entry.get("level").getAsString().equals("error") && !isFailedCall) {
+            // A node that has just started knows no members, so it refuses their pages. The page asks again.
+            boolean isRefusedProbe = entry.get("text").getAsString().matches("Access to fetch at '[^']*/v1/session'.*");
+            if (entry.get("level").getAsString().equals("error") && !isFailedCall && !isRefusedProbe) {
                 errors.add(entry.toString());
             }
         });
