@@ -17,8 +17,6 @@ import okhttp3.HttpUrl;
  * <p>All methods throw IllegalArgumentException for an invalid name.
  */
 final class ApiUrls {
-    /** See {@link io.keplerfs.KeplerCluster#createBucketAsync}. */
-
     /** See {@link io.keplerfs.Bucket}. */
     private static final int MAX_KEY_BYTES = 1024;
 

@@ -18,8 +18,6 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
     /** See {@link io.keplerfs.Bucket}. */
     private static final int KEY_BYTES = 1024;
 
-    /** See {@link io.keplerfs.KeplerCluster#createBucketAsync}. */
-
     /** The target of a request until it is parsed. */
     static final RequestTarget NONE = new RequestTarget(Endpoint.NONE, "", "", new QueryParameters(Map.of()));
 

@@ -32,7 +32,6 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     SecretMasking.class
 })
 public final class KeplerAutoConfiguration {
-
     KeplerAutoConfiguration() {}
 
     @Bean
