@@ -53,7 +53,8 @@ public interface AccessKeys {
      *
      * @param id 3 to 64 letters, digits, dots or hyphens, beginning with a letter or digit
      * @param secret 16 to 128 printable ASCII characters, without spaces
-     * @throws io.keplerfs.PreconditionFailedException if a key has this id, or if the cluster has 10,000 keys
+     * @throws io.keplerfs.PreconditionFailedException if a key has this id, if a user has it and the options name no user, or if
+     *     the cluster has 10,000 keys
      */
     default AccessKey importKey(String id, String secret, AccessKeyOptions options) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).importKeyAsync(id, secret, options));

@@ -9,6 +9,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.format.DateTimeFormatterBuilder;
@@ -28,7 +29,11 @@ public final class AccessJson {
 
     public static JsonObject of(AccessKey key) {
         JsonObject json = of(new AccessKeyOptions(
-                Optional.of(key.name()), Optional.of(key.rights()), key.expiresAt(), Optional.of(key.disabled())));
+                Optional.of(key.name()),
+                Optional.of(key.rights()),
+                key.expiresAt(),
+                Optional.of(key.disabled()),
+                Optional.of(key.user())));
         json.addProperty("id", key.id());
         json.addProperty("createdAt", time(key.createdAt()));
         return json;
@@ -42,7 +47,8 @@ public final class AccessJson {
                 options.rights().orElseThrow(),
                 time(required(json, "createdAt")),
                 options.expiresAt(),
-                options.disabled().orElseThrow());
+                options.disabled().orElseThrow(),
+                options.user().orElseGet(() -> User.of(required(json, "id"))));
     }
 
     public static JsonObject of(AccessKeyOptions options) {
@@ -52,6 +58,7 @@ public final class AccessJson {
         options.expiresAt()
                 .ifPresent(end -> json.addProperty("expiresAt", end.equals(AccessKeyOptions.NEVER) ? null : time(end)));
         options.disabled().ifPresent(disabled -> json.addProperty("disabled", disabled));
+        options.user().ifPresent(user -> json.add("user", of(user)));
         return json;
     }
 
@@ -64,7 +71,23 @@ public final class AccessJson {
                 field(json, "rights", JsonElement::isJsonObject, "an object such as {\"read\":[\"logs-*\"]}")
                         .map(rights -> rights(rights.getAsJsonObject())),
                 end,
-                truth(json, "disabled"));
+                truth(json, "disabled"),
+                field(json, "user", JsonElement::isJsonObject, "an object such as {\"id\":\"alice\"}")
+                        .map(user -> user(user.getAsJsonObject())));
+    }
+
+    private static JsonObject of(User user) {
+        JsonObject json = new JsonObject();
+        json.addProperty("id", user.id());
+        json.addProperty("displayName", user.displayName());
+        user.email().ifPresent(email -> json.addProperty("email", email));
+        return json;
+    }
+
+    private static User user(JsonObject json) {
+        allowOnly(json, "id", "displayName", "email");
+        String id = required(json, "id");
+        return new User(id, text(json, "displayName").orElse(id), text(json, "email"));
     }
 
     public static JsonObject of(Rights rights) {

@@ -33,6 +33,7 @@ public final class KeyCache {
     private final Loop loop;
     private final Supplier<CompletableFuture<List<StoredKey>>> registers;
     private volatile Map<String, StoredKey> keys = Map.of();
+    private volatile Users users = new Users(List.of());
 
     /** When the last read began, or when it failed. Written after {@link #keys}. */
     private volatile long checkedNanos;
@@ -67,6 +68,11 @@ public final class KeyCache {
         return Optional.ofNullable(keys.get(id));
     }
 
+    /** The users of the keys in memory. After a {@link #refresh}, a user that was made a moment ago is among them. */
+    public Users users() {
+        return users;
+    }
+
     /** Completes after a read that begins after this call, with whether a majority has answered. Callers share that read. */
     public synchronized CompletableFuture<Boolean> refresh() {
         if (next == null) {
@@ -98,6 +104,7 @@ public final class KeyCache {
                 log.debug("the last known access keys stay valid: {}", String.valueOf(failure));
             } else {
                 keys = Maps.uniqueIndex(found, stored -> stored.key().id());
+                users = new Users(found);
             }
             checkedNanos = found == null ? loop.nanoTime() : began;
             loop.schedule(PAUSE.multipliedBy(Math.max(1, keys.size() / KEYS_PER_PAUSE)), this::read);

@@ -5,6 +5,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
 import io.keplerfs.wire.MalformedMessageException;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
@@ -20,12 +21,16 @@ import java.util.regex.Pattern;
  * requests can only be checked with the secret itself.
  *
  * <pre>
- * u8 format = 1 | text name | text secret | list of (text bucket pattern, u8 rights: 1 read, 2 write, 4 buckets, 8 operate)
+ * u8 format = 2 | text name | text secret | list of (text bucket pattern, u8 rights: 1 read, 2 write, 4 buckets, 8 operate)
  * | long created, ms since 1970 | long expires, ms since 1970, 0 for never | bool disabled
+ * | text user id | text display name | text e-mail address, or empty
  * </pre>
+ *
+ * <p>Format 1 ends before the user. It is still written for a key that is its own user, so that earlier releases can read it.
  */
 public record StoredKey(AccessKey key, String secret) {
-    private static final int FORMAT = 1;
+    private static final int WITHOUT_USER = 1;
+    private static final int WITH_USER = 2;
 
     /** The rights in the order of their bits. */
     private static final List<Right> BITS = List.of(Right.READ, Right.WRITE, Right.BUCKETS, Right.OPERATE);
@@ -50,7 +55,8 @@ public record StoredKey(AccessKey key, String secret) {
 
     /** A new key, which has no rights unless the options give some. */
     public static StoredKey create(String id, String secret, AccessKeyOptions options, Instant now) {
-        return new StoredKey(new AccessKey(id, id, Rights.NONE, now, Optional.empty(), false), secret).with(options);
+        return new StoredKey(new AccessKey(id, id, Rights.NONE, now, Optional.empty(), false, User.of(id)), secret)
+                .with(options);
     }
 
     public StoredKey with(AccessKeyOptions changes) {
@@ -65,13 +71,16 @@ public record StoredKey(AccessKey key, String secret) {
                         changes.rights().orElse(key.rights()),
                         key.createdAt(),
                         end,
-                        changes.disabled().orElse(key.disabled())),
+                        changes.disabled().orElse(key.disabled()),
+                        changes.user().orElse(key.user())),
                 secret);
     }
 
     public byte[] toBytes() {
-        return new WireWriter()
-                .u8(FORMAT)
+        User user = key.user();
+        boolean isOwnUser = user.equals(User.of(key.id()));
+        WireWriter bytes = new WireWriter()
+                .u8(isOwnUser ? WITHOUT_USER : WITH_USER)
                 .text(key.name())
                 .text(secret)
                 .list(
@@ -79,16 +88,22 @@ public record StoredKey(AccessKey key, String secret) {
                         (out, grant) -> out.text(grant.pattern()).u8(1 << BITS.indexOf(grant.right())))
                 .int64(key.createdAt().toEpochMilli())
                 .int64(key.expiresAt().map(Instant::toEpochMilli).orElse(0L))
-                .bool(key.disabled())
-                .toBytes();
+                .bool(key.disabled());
+        return isOwnUser
+                ? bytes.toBytes()
+                : bytes.text(user.id())
+                        .text(user.displayName())
+                        .text(user.email().orElse(""))
+                        .toBytes();
     }
 
     /** @throws MalformedMessageException if the bytes are damaged, or from a later version */
     public static StoredKey fromBytes(String id, byte[] bytes) {
         WireReader in = new WireReader(bytes);
         int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedMessageException("access key format " + format + ", this version reads " + FORMAT);
+        if (format != WITHOUT_USER && format != WITH_USER) {
+            throw new MalformedMessageException(
+                    "access key format " + format + ", this version reads up to " + WITH_USER);
         }
         String name = in.text();
         String secret = in.text();
@@ -97,7 +112,13 @@ public record StoredKey(AccessKey key, String secret) {
         Instant created = Instant.ofEpochMilli(in.int64());
         Optional<Instant> end =
                 Optional.of(in.int64()).filter(millis -> millis != 0).map(Instant::ofEpochMilli);
-        return new StoredKey(new AccessKey(id, name, rights, created, end, in.bool()), secret);
+        boolean disabled = in.bool();
+        User user = in.value(() -> format == WITH_USER ? user(in) : User.of(id));
+        return new StoredKey(new AccessKey(id, name, rights, created, end, disabled, user), secret);
+    }
+
+    private static User user(WireReader in) {
+        return new User(in.text(), in.text(), Optional.of(in.text()).filter(email -> !email.isEmpty()));
     }
 
     private static List<Rights.Grant> grants(WireReader in) {

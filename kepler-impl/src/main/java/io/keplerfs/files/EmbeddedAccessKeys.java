@@ -59,7 +59,8 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
         return calls.write(
                 node.newId(),
                 version -> CompletableFuture.supplyAsync(() -> randomKey(options), node.loop()::execute)
-                        .thenCompose(fresh -> add(fresh, version).thenApply(key -> new Created(key, fresh.secret()))));
+                        .thenCompose(fresh ->
+                                add(fresh, options, version).thenApply(key -> new Created(key, fresh.secret()))));
     }
 
     /** Called on the loop, which owns the random source. */
@@ -77,20 +78,34 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
                 throw new InvalidRequestException(
                         "the secret of an access key has 16 to 128 printable ASCII characters, without spaces");
             }
-            return add(StoredKey.create(id, secret, options, now()), version);
+            return add(StoredKey.create(id, secret, options, now()), options, version);
         });
     }
 
-    private CompletableFuture<AccessKey> add(StoredKey fresh, VersionId version) {
+    private CompletableFuture<AccessKey> add(StoredKey fresh, AccessKeyOptions options, VersionId version) {
         ChangeFunction create = current -> current.absent()
                 ? new ChangeFunction.Write(fresh.toBytes(), false)
                 : new ChangeFunction.Refuse("an access key has this id already. Remove it first");
         return stored(TIMEOUT)
-                .thenCompose(all -> all.size() < MAX_KEYS
-                        ? commit(fresh.key().id(), version, create)
-                        : failedFuture(new PreconditionFailedException("the cluster has " + all.size()
-                                + " access keys, which is the limit. Remove some first")))
+                .thenCompose(all -> reasonToRefuse(fresh.key().id(), options, all)
+                        .map(reason -> CompletableFuture.<ChangeResult.Done>failedFuture(
+                                new PreconditionFailedException(reason)))
+                        .orElseGet(() -> commit(fresh.key().id(), version, create)))
                 .thenApply(done -> fresh.key());
+    }
+
+    /** A key that is its own user must not become an existing user by accident, with everything that this user owns. */
+    private static Optional<String> reasonToRefuse(String id, AccessKeyOptions options, List<StoredKey> all) {
+        if (all.size() >= MAX_KEYS) {
+            return Optional.of("the cluster has " + all.size() + " access keys, which is the limit. Remove some first");
+        }
+        return all.stream()
+                .map(StoredKey::key)
+                .filter(other -> options.user().isEmpty()
+                        && other.user().id().equals(id)
+                        && !other.id().equals(id))
+                .findFirst()
+                .map(other -> "the user of key " + other.id() + " has this id. Name the user of the new key");
     }
 
     @Override

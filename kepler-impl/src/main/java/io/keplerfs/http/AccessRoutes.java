@@ -64,7 +64,7 @@ final class AccessRoutes {
 
     /** Creates a key, or imports one if the body has its id and secret. */
     void create(Exchange exchange, JsonObject body) {
-        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "id", "secret");
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user", "id", "secret");
         AccessKeyOptions options = AccessJson.options(body);
         CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
                 ? admin.accessKeys()
@@ -94,7 +94,7 @@ final class AccessRoutes {
     }
 
     void change(Exchange exchange, JsonObject body) {
-        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled");
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user");
         exchange.then(
                 admin.accessKeys().changeAsync(exchange.target.key(), AccessJson.options(body)),
                 key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));

@@ -24,6 +24,7 @@ import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
 import io.keplerfs.spi.Keyring;
 import java.net.URI;
 import java.nio.file.Files;
@@ -95,13 +96,19 @@ class AccessKeysTest {
                     keys.create(AccessKeyOptions.named("app").withExpiresAt(end));
             String id = created.key().id();
             assertThat(keys.get(id))
-                    .isEqualTo(
-                            new AccessKey(id, "app", Rights.NONE, created.key().createdAt(), Optional.of(end), false));
+                    .isEqualTo(new AccessKey(
+                            id, "app", Rights.NONE, created.key().createdAt(), Optional.of(end), false, User.of(id)));
 
+            User alice = new User("alice", "Alice", Optional.of("alice@example.com"));
             AccessKey changed = keys.change(
-                    id, AccessKeyOptions.unchanged().withRights(rights).withExpiresAt(AccessKeyOptions.NEVER));
+                    id,
+                    AccessKeyOptions.unchanged()
+                            .withUser(alice)
+                            .withRights(rights)
+                            .withExpiresAt(AccessKeyOptions.NEVER));
             assertThat(changed)
-                    .isEqualTo(new AccessKey(id, "app", rights, created.key().createdAt(), Optional.empty(), false));
+                    .isEqualTo(new AccessKey(
+                            id, "app", rights, created.key().createdAt(), Optional.empty(), false, alice));
             assertThat(keys.list()).containsExactly(changed);
             assertThat(cluster.get(0, "/v1/access-keys", ROOT).text())
                     .contains(id)
@@ -110,6 +117,9 @@ class AccessKeysTest {
             AccessKeyOptions any = AccessKeyOptions.named("any");
             assertThatThrownBy(() -> keys.importKey(id, "x".repeat(20), any))
                     .isInstanceOf(PreconditionFailedException.class);
+            assertThatThrownBy(() -> keys.importKey("alice", "x".repeat(20), any))
+                    .isInstanceOf(PreconditionFailedException.class)
+                    .hasMessageContaining("Name the user");
             assertThatThrownBy(() -> keys.importKey("root", "x".repeat(20), any))
                     .isInstanceOf(InvalidRequestException.class);
             assertThatThrownBy(() -> keys.importKey("minio", "minioadmin", any))

@@ -10,6 +10,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
@@ -42,6 +43,7 @@ import picocli.CommandLine.TypeConversionException;
             "  kepler access new app --read 'logs-*' --write uploads   print a new key, which is shown only once",
             "  kepler access list",
             "  kepler access change ID --read '*' --write ''            read everywhere, write nowhere",
+            "  kepler access new app2 --user-id ID                      a second key for the user of key ID",
             "  kepler access remove ID",
             "  kepler access import ID --read photos < secret.txt       keep an id and a secret that clients have"
         })
@@ -69,7 +71,10 @@ public final class AccessCommand extends ClientCommand {
     @Option(names = "--write", paramLabel = "BUCKETS", description = "The key may write and delete files there.")
     private List<String> write = new ArrayList<>();
 
-    @Option(names = "--buckets", paramLabel = "BUCKETS", description = "The key may create and delete these buckets.")
+    @Option(
+            names = {"--buckets", "--create"},
+            paramLabel = "BUCKETS",
+            description = "The key may create and delete these buckets.")
     private List<String> buckets = new ArrayList<>();
 
     @Option(
@@ -87,6 +92,19 @@ public final class AccessCommand extends ClientCommand {
     @Option(names = "--name", paramLabel = "NAME", description = "The name, for change and import.")
     private Optional<String> name = Optional.empty();
 
+    @Option(
+            names = "--user-id",
+            paramLabel = "ID",
+            description =
+                    "The user as which the key acts over S3, with all that the user owns. Default: the id of the key.")
+    private Optional<String> userId = Optional.empty();
+
+    @Option(names = "--display-name", paramLabel = "NAME", description = "The name that S3 shows for the user.")
+    private Optional<String> displayName = Optional.empty();
+
+    @Option(names = "--email", paramLabel = "ADDRESS", description = "The address by which ACLs may name the user.")
+    private Optional<String> email = Optional.empty();
+
     @Option(names = "--disable", description = "Refuse the key until it is enabled again.")
     private boolean disable;
 
@@ -99,7 +117,10 @@ public final class AccessCommand extends ClientCommand {
 
     @Override
     void check() {
-        boolean hasOptions = !options(Rights.NONE).equals(AccessKeyOptions.unchanged());
+        require(
+                !action.equals("new") || userId.isPresent() || !namesUser(),
+                "needs --user-id beside --display-name or --email");
+        boolean hasOptions = !options(Optional.empty()).equals(AccessKeyOptions.unchanged());
         require(ACTIONS.contains(action), "is no action. Allowed are " + String.join(", ", ACTIONS));
         require(
                 expires.map(AccessCommand::end).orElse(AccessKeyOptions.NEVER).isAfter(Instant.now()),
@@ -129,11 +150,10 @@ public final class AccessCommand extends ClientCommand {
         AccessKeys keys = ClusterAdmin.of(cluster).accessKeys();
         boolean open = NodeMaintenance.of(cluster).keys().list().isEmpty();
         switch (action) {
-            case "new" -> showSecret(keys.create(options(Rights.NONE)), output);
+            case "new" -> showSecret(keys.create(options(Optional.empty())), output);
             case "import" ->
-                show(List.of(keys.importKey(subject, environment().readSecret(), options(Rights.NONE))), output);
-            case "change" ->
-                show(List.of(keys.change(subject, options(keys.get(subject).rights()))), output);
+                show(List.of(keys.importKey(subject, environment().readSecret(), options(Optional.empty()))), output);
+            case "change" -> show(List.of(keys.change(subject, options(Optional.of(keys.get(subject))))), output);
             case "remove" -> {
                 keys.remove(subject);
                 output.result(
@@ -148,12 +168,28 @@ public final class AccessCommand extends ClientCommand {
         return ExitCode.OK;
     }
 
-    private AccessKeyOptions options(Rights before) {
+    private AccessKeyOptions options(Optional<AccessKey> before) {
         return new AccessKeyOptions(
                 action.equals("new") && !subject.isEmpty() ? Optional.of(subject) : name,
-                rights(before),
+                rights(before.map(AccessKey::rights).orElse(Rights.NONE)),
                 expires.map(AccessCommand::end),
-                disable || enable ? Optional.of(disable) : Optional.empty());
+                disable || enable ? Optional.of(disable) : Optional.empty(),
+                namesUser() ? Optional.of(user(before)) : Optional.empty());
+    }
+
+    private boolean namesUser() {
+        return userId.isPresent() || displayName.isPresent() || email.isPresent();
+    }
+
+    /** A key that keeps its user also keeps the parts that the command does not name. */
+    private User user(Optional<AccessKey> before) {
+        User base = before.map(AccessKey::user)
+                .filter(user -> userId.map(user.id()::equals).orElse(true))
+                .orElseGet(() -> User.of(userId.orElse(subject)));
+        return new User(
+                base.id(),
+                displayName.orElse(base.displayName()),
+                email.or(base::email).filter(address -> !address.isEmpty()));
     }
 
     /** Empty if the command names no right. */
@@ -191,6 +227,7 @@ public final class AccessCommand extends ClientCommand {
         json.addProperty("secret", created.secret());
         json.addProperty("token", token);
         output.note(table(List.of(created.key())));
+        output.note("S3 clients take the ID as access key, and the part after the last underscore as secret key.");
         output.note("The key is shown only now. Clients take it as KEPLER_KEY, or as 'Authorization: Bearer':");
         output.result(() -> token, () -> json);
     }
@@ -204,7 +241,7 @@ public final class AccessCommand extends ClientCommand {
     }
 
     private static String table(List<AccessKey> keys) {
-        Table table = new Table("ID", "NAME", "STATE", "EXPIRES", "RIGHTS");
+        Table table = new Table("ID", "NAME", "USER", "STATE", "EXPIRES", "RIGHTS");
         for (AccessKey key : keys) {
             String state = key.disabled() ? "disabled" : key.isValidAt(Instant.now()) ? "valid" : "expired";
             String rights = Stream.of(Right.values())
@@ -217,6 +254,7 @@ public final class AccessCommand extends ClientCommand {
             table.row(
                     key.id(),
                     key.name(),
+                    key.user().id(),
                     state,
                     key.expiresAt().map(Instant::toString).orElse("never"),
                     rights.isEmpty() ? "none" : rights);
@@ -236,6 +274,14 @@ public final class AccessCommand extends ClientCommand {
         json.addProperty("createdAt", key.createdAt().toString());
         key.expiresAt().ifPresent(end -> json.addProperty("expiresAt", end.toString()));
         json.addProperty("disabled", key.disabled());
+        json.add("user", json(key.user()));
+        return json;
+    }
+
+    private static JsonObject json(User user) {
+        JsonObject json = BucketsCommand.named("id", user.id());
+        json.addProperty("displayName", user.displayName());
+        user.email().ifPresent(address -> json.addProperty("email", address));
         return json;
     }
 }

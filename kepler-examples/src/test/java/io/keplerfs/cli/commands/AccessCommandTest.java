@@ -77,6 +77,19 @@ class AccessCommandTest {
     }
 
     @Test
+    void aChangeKeepsThePartsOfTheUserThatItDoesNotName() {
+        root.withInput("0123456789abcdef\n")
+                .run("access", "import", "AKIA123", "--create", "*", "--user-id", "alice", "--display-name", "Alice");
+
+        assertThat(root.run("access", "change", "AKIA123", "--email", "a@example.com", "--json")
+                        .out())
+                .contains("\"user\":{\"id\":\"alice\",\"displayName\":\"Alice\",\"email\":\"a@example.com\"}");
+        assertThat(root.run("access", "change", "AKIA123", "--user-id", "bob", "--json")
+                        .out())
+                .contains("\"user\":{\"id\":\"bob\",\"displayName\":\"bob\"}");
+    }
+
+    @Test
     void noCommandSendsTheControlCharactersOfANameToTheTerminal() throws IOException {
         String name = "x\033[2J\u009b\u202e\r";
         node.cluster()
