@@ -12,6 +12,7 @@ module io.keplerfs.impl {
     requires static io.netty.handler;
     requires static io.netty.transport;
     requires java.sql;
+    requires java.xml;
     requires static jdk.jfr;
     requires jdk.management;
     requires jdk.unsupported;

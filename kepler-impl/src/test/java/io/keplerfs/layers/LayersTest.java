@@ -53,7 +53,7 @@ class LayersTest {
             "jdbc",
             List.of());
 
-    private static final List<String> ENTRY_POINTS = List.of("http", "client", "spring");
+    private static final List<String> ENTRY_POINTS = List.of("web", "http", "s3", "client", "spring");
 
     private static Map<String, List<String>> layers() {
         Map<String, List<String>> layers = new LinkedHashMap<>();
@@ -86,7 +86,9 @@ class LayersTest {
         layers.put("replication", with(pure, "register", "view"));
         layers.put("repair", with(pure, "register", "view", "replication", "monitor"));
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
-        layers.put("http", List.of("access", "wire", "monitor"));
+        layers.put("web", List.of("wire", "monitor"));
+        layers.put("http", List.of("web", "access", "wire", "monitor"));
+        layers.put("s3", List.of("web", "access", "wire"));
         layers.put("client", List.of("access", "wire", "listen", "tls"));
         layers.put("spring", List.of("node", "micrometer", "wire"));
         return layers;

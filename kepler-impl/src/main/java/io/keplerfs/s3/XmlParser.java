@@ -1,0 +1,85 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.xml.stream.XMLInputFactory;
+import javax.xml.stream.XMLStreamConstants;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamReader;
+
+/** Reads one document that anybody may have written. It accepts no DTD, and so no entities and no other files. */
+final class XmlParser {
+    /** The deepest document of S3 has six levels. */
+    private static final int MAX_DEPTH = 10;
+
+    /** Completing 10,000 parts with checksums takes 40,000. Without a limit, each 4 bytes could become an object. */
+    private static final int MAX_ELEMENTS_AND_ATTRIBUTES = 60_000;
+
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+    private final XMLStreamReader reader;
+    private int count;
+
+    private XmlParser(XMLStreamReader reader) {
+        this.reader = reader;
+    }
+
+    static Xml parse(byte[] document) {
+        try {
+            // The parser would print bytes that are not UTF-8 to System.err.
+            String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(document)).toString();
+            XMLInputFactory factory = XMLInputFactory.newDefaultFactory(); // not the one of the application
+            factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
+            factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
+            String markup = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+            return new XmlParser(factory.createXMLStreamReader(new StringReader(markup.stripLeading()))).document();
+        } catch (XMLStreamException | CharacterCodingException malformed) {
+            throw new S3Exception(
+                    S3Error.MALFORMED_XML, "the body is not well-formed XML in UTF-8 without a DTD", malformed);
+        }
+    }
+
+    private Xml document() throws XMLStreamException {
+        reader.nextTag();
+        Xml root = element(1);
+        while (reader.hasNext()) {
+            reader.next();
+        }
+        return root;
+    }
+
+    private Xml element(int depth) throws XMLStreamException {
+        count += 1 + reader.getAttributeCount();
+        if (depth > MAX_DEPTH || count > MAX_ELEMENTS_AND_ATTRIBUTES) {
+            throw S3Error.MALFORMED_XML.because("a document may have " + MAX_DEPTH + " levels and "
+                    + MAX_ELEMENTS_AND_ATTRIBUTES + " elements and attributes");
+        }
+        String name = reader.getLocalName();
+        Map<String, String> attributes = attributes();
+        StringBuilder text = new StringBuilder();
+        List<Xml> children = new ArrayList<>();
+        for (int event = reader.next(); event != XMLStreamConstants.END_ELEMENT; event = reader.next()) {
+            if (event == XMLStreamConstants.START_ELEMENT) {
+                children.add(element(depth + 1));
+            } else if (event == XMLStreamConstants.CHARACTERS || event == XMLStreamConstants.CDATA) {
+                text.append(reader.getText());
+            }
+        }
+        return new Xml(name, attributes, children.isEmpty() ? text.toString() : "", children);
+    }
+
+    private Map<String, String> attributes() {
+        Map<String, String> attributes = new HashMap<>();
+        for (int i = 0; i < reader.getAttributeCount(); i++) {
+            attributes.put(reader.getAttributeLocalName(i), reader.getAttributeValue(i));
+        }
+        return Map.copyOf(attributes);
+    }
+}
