@@ -72,6 +72,7 @@ class LayersTest {
         layers.put("listen", List.of());
         layers.put("tls", List.of());
         layers.put("lobby", List.of());
+        layers.put("policy", List.of());
         layers.put("ring", List.of("wire"));
         layers.put("rpc", List.of("loop", "wire"));
         List<String> pure = List.of("loop", "wire", "ring", "rpc");

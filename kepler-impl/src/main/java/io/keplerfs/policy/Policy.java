@@ -1,0 +1,53 @@
+package io.keplerfs.policy;
+
+import java.util.List;
+
+/** The policy of a bucket. Immutable. */
+public final class Policy {
+    /** The policy of a bucket that has none. */
+    public static final Policy NONE = new Policy(List.of());
+
+    /** What a policy says about an attempt. */
+    public enum Verdict {
+        ALLOW,
+        DENY,
+        NO_OPINION
+    }
+
+    private final List<Statement> statements;
+    private final boolean isPublic;
+
+    private Policy(List<Statement> statements) {
+        this.statements = statements;
+        this.isPublic = statements.stream().anyMatch(Statement::isPublic);
+    }
+
+    /**
+     * Reads the policy of a bucket. It refuses every part that it cannot evaluate, because a skipped part could let in more callers
+     * than the author wanted.
+     *
+     * @throws MalformedPolicyException with the reason
+     */
+    public static Policy parse(String bucket, String json) {
+        return new Policy(PolicyJson.statements(bucket, json));
+    }
+
+    /** One statement that denies outweighs all that allow. */
+    public Verdict judge(Attempt attempt) {
+        Verdict verdict = Verdict.NO_OPINION;
+        for (Statement statement : statements) {
+            if (statement.appliesTo(attempt)) {
+                if (!statement.allows()) {
+                    return Verdict.DENY;
+                }
+                verdict = Verdict.ALLOW;
+            }
+        }
+        return verdict;
+    }
+
+    /** Whether a statement allows something to everybody, without limiting them to fixed addresses or users. */
+    public boolean isPublic() {
+        return isPublic;
+    }
+}
