@@ -44,6 +44,7 @@
 
     <netty.version>4.2.22.Final</netty.version>
     <okhttp.version>5.5.1</okhttp.version>
+    <hash4j.version>0.31.0</hash4j.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <sqlite.version>3.54.1.0</sqlite.version>

@@ -35,6 +35,8 @@
 
     <!-- For the HTTP gateway. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version><optional>true</optional></dependency>
+    <!-- For the XXHASH checksums of S3. -->
+    <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version><optional>true</optional></dependency>
     <!-- For the remote client. -->
     <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version><optional>true</optional></dependency>
     <!-- For io.keplerfs.micrometer. -->

@@ -1,6 +1,7 @@
 /** The implementation: found through {@link java.util.ServiceLoader}. It exports only its integrations with other libraries. */
 module io.keplerfs.impl {
     requires io.keplerfs;
+    requires static com.dynatrace.hash4j;
     requires static com.google.errorprone.annotations;
     requires static org.jspecify;
     requires com.google.common;

@@ -16,6 +16,7 @@ import io.keplerfs.values.VersionId;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -89,6 +90,25 @@ public final class Authenticator {
             return admin.stream().map(Admin::key);
         }
         return keys.find(id).stream().map(stored -> Credentials.of(id, stored.secret()));
+    }
+
+    /**
+     * Returns the valid keys with this id and their secrets, for a caller that signs its request instead of showing the key. The id
+     * {@code root} has one for each cluster secret.
+     */
+    public List<StoredKey> validKeys(String id) {
+        if (id.equals(Caller.ROOT.id()) || id.equals(Caller.ADMIN.id())) {
+            AccessKey key =
+                    new AccessKey(id, id, Caller.ROOT.rights(), Instant.EPOCH, Optional.empty(), false, Users.ROOT);
+            int secretStart = Credentials.of(id, "").bearerToken().length();
+            return keysOf(id)
+                    .map(whole -> new StoredKey(key, whole.bearerToken().substring(secretStart)))
+                    .toList();
+        }
+        return keys.find(id)
+                .filter(stored -> stored.key().isValidAt(wallClock.instant()))
+                .map(List::of)
+                .orElse(List.of());
     }
 
     /** Returns the maker of a link with the rights that it has now. Empty if the link is forged or has ended. */

@@ -2,12 +2,15 @@ package io.keplerfs.access;
 
 import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,11 +30,15 @@ public final class KeyCache {
     /** Pause after a read, because strangers can ask for the next one. It grows to a second with 10,000 keys. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
+    /** Requests that may wait for the keys to be read. Strangers can make them, and each holds its headers in memory. */
+    private static final int MAX_WAITING = 128;
+
     private static final int KEYS_PER_PAUSE = 1000;
     private static final Logger log = LoggerFactory.getLogger(KeyCache.class);
 
     private final Loop loop;
     private final Supplier<CompletableFuture<List<StoredKey>>> registers;
+    private final Semaphore waiting = new Semaphore(MAX_WAITING);
     private volatile Map<String, StoredKey> keys = Map.of();
     private volatile Users users = new Users(List.of());
 
@@ -71,6 +78,35 @@ public final class KeyCache {
     /** The users of the keys in memory. After a {@link #refresh}, a user that was made a moment ago is among them. */
     public Users users() {
         return users;
+    }
+
+    /**
+     * Runs the check of a request, which depends on one key. Before a refusal counts, the keys are read and the check runs again. So a
+     * new key or right works at once on every node. Fails with {@link UnavailableException} if the key is unknown and cannot be read.
+     *
+     * @param check may run on the loop, and must not block
+     */
+    public <T> CompletableFuture<T> decide(String id, Supplier<T> check, Predicate<T> passed) {
+        boolean fresh = isFresh();
+        T outcome = check.get();
+        if ((fresh && passed.test(outcome)) || !StoredKey.isId(id)) {
+            return CompletableFuture.completedFuture(outcome);
+        } else if (!waiting.tryAcquire()) {
+            return fresh && find(id).isPresent()
+                    ? CompletableFuture.completedFuture(outcome)
+                    : cannotCheck("too many other requests wait for that");
+        }
+        return refresh().thenCompose(answered -> {
+            waiting.release();
+            return answered || find(id).isPresent()
+                    ? CompletableFuture.completedFuture(check.get())
+                    : cannotCheck("too few nodes answer");
+        });
+    }
+
+    private static <T> CompletableFuture<T> cannotCheck(String why) {
+        return CompletableFuture.failedFuture(new UnavailableException(
+                "this node cannot check the key now, because " + why + ". Nothing was changed, so try again"));
     }
 
     /** Completes after a read that begins after this call, with whether a majority has answered. Callers share that read. */

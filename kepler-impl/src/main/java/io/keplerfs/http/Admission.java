@@ -1,11 +1,11 @@
 package io.keplerfs.http;
 
+import com.google.common.base.Throwables;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.access.AdminKey;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.Caller;
-import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.SignedLink;
-import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.values.VersionId;
@@ -13,7 +13,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletionException;
 
 /**
  * Decides whether a request may be served, before its body is read. Thread-safe, and never blocks.
@@ -24,15 +24,11 @@ import java.util.concurrent.Semaphore;
  * <p>Before it refuses a stored key, it reads the keys again. So a new key or right works at once on every node.
  */
 final class Admission {
-    /** Requests that may wait for the keys to be read. Strangers can make them, and each holds its headers in memory. */
-    private static final int MAX_WAITING = 128;
-
     private static final String SIGNATURE = "signature";
 
     private final Authenticator authenticator;
     private final BrowserGuard browsers;
     private final boolean publicMetrics;
-    private final Semaphore waiting = new Semaphore(MAX_WAITING);
 
     Admission(GatewayAccess access, BrowserGuard browsers) {
         this.authenticator = access.authenticator();
@@ -125,21 +121,10 @@ final class Admission {
 
     /** @param id id of the key on which the check depends */
     private CompletableFuture<Optional<Problem>> decide(String id, Check check) {
-        KeyCache keys = authenticator.keys();
-        boolean fresh = keys.isFresh();
-        Optional<Problem> refusal = check.refusal();
-        if ((fresh && refusal.isEmpty()) || !StoredKey.isId(id)) {
-            return CompletableFuture.completedFuture(refusal);
-        } else if (!waiting.tryAcquire()) {
-            return CompletableFuture.completedFuture(
-                    fresh && keys.find(id).isPresent()
-                            ? refusal
-                            : cannotCheck("too many other requests wait for that"));
-        }
-        return keys.refresh().thenApply(answered -> {
-            waiting.release();
-            return answered || keys.find(id).isPresent() ? check.refusal() : cannotCheck("too few nodes answer");
-        });
+        return authenticator
+                .keys()
+                .decide(id, check::refusal, Optional::isEmpty)
+                .exceptionally(Admission::cannotCheck);
     }
 
     /** Checks a right for a file that the body of the request names. The audit log names that file. */
@@ -181,8 +166,10 @@ final class Admission {
                 : Problem.unauthorized(needs + "DATA_DIR/" + AdminKey.FILE);
     }
 
-    private static Optional<Problem> cannotCheck(String why) {
-        return Optional.of(Problem.unavailable(
-                "this node cannot check the key now, because " + why + ". Nothing was changed, so try again", 1));
+    private static Optional<Problem> cannotCheck(Throwable failure) {
+        if (!(Throwables.getRootCause(failure) instanceof UnavailableException unavailable)) {
+            throw new CompletionException(failure);
+        }
+        return Optional.of(Problem.unavailable(String.valueOf(unavailable.getMessage()), 1));
     }
 }

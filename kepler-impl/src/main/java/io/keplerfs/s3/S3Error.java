@@ -37,6 +37,7 @@ enum S3Error {
     MALFORMED_ACL("MalformedACLError", 400),
     MALFORMED_POLICY("MalformedPolicy", 400),
     MALFORMED_POST_REQUEST("MalformedPOSTRequest", 400),
+    MALFORMED_TRAILER("MalformedTrailerError", 400),
     MALFORMED_XML("MalformedXML", 400),
     MAX_MESSAGE_LENGTH_EXCEEDED("MaxMessageLengthExceeded", 400),
     METADATA_TOO_LARGE("MetadataTooLarge", 400),

@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param rawPath as on the wire, without the query. With a virtual host it lacks the bucket
  * @param path the same, decoded
  * @param query the decoded parameters, in their order
- * @param headers as they came, each character one byte. Nobody changes them
+ * @param headers as they came, each character one byte, and the {@link QueryHeaders}. Nobody changes them
  * @param bucket empty if the request is for the service
  * @param key empty if the request is for the service or a bucket
  * @param address of the other end of the connection
@@ -64,7 +64,7 @@ record S3Request(
                 rawPath,
                 path,
                 query,
-                head.headers(),
+                QueryHeaders.merge(head.headers(), query),
                 place.addressing,
                 place.bucket,
                 place.key,

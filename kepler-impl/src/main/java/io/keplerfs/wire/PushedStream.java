@@ -14,6 +14,28 @@ import org.jspecify.annotations.Nullable;
  * {@link InputStream} blocks as usual. For one reader at a time.
  */
 public abstract class PushedStream extends InputStream {
+    /** A stream whose bytes are all there. It runs a reader on the thread that asks. */
+    public static PushedStream of(byte[] bytes) {
+        return new PushedStream() {
+            private int position;
+
+            @Override
+            public @Nullable ByteBuffer poll(int mostBytes) {
+                if (position == bytes.length) {
+                    return null;
+                }
+                ByteBuffer taken = ByteBuffer.wrap(bytes).slice(position, Math.min(mostBytes, bytes.length - position));
+                position += taken.remaining();
+                return taken;
+            }
+
+            @Override
+            public void whenReadable(Runnable reader) {
+                reader.run();
+            }
+        };
+    }
+
     /** Takes up to so many bytes without waiting. The buffer has an array. It is empty if no byte is there, and null at the end. */
     public abstract @Nullable ByteBuffer poll(int mostBytes) throws IOException;
 

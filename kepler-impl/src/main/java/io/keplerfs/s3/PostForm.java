@@ -1,0 +1,72 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.wire.PercentEncoding;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * What a browser sends before the file of a POST upload.
+ *
+ * @param fields by their names in lower case. In {@code key}, the name of the file has replaced <code>${filename}</code>
+ */
+record PostForm(Map<String, String> fields) {
+    private static final Set<String> PLAIN_HEADERS = Set.of(
+            "cache-control",
+            "content-disposition",
+            "content-encoding",
+            "content-language",
+            "content-md5",
+            "content-type",
+            "expires");
+
+    /** These describe how a request is signed or framed, so they mean nothing for the file of a form. */
+    private static final Set<String> NO_HEADERS = Set.of(
+            "x-amz-algorithm",
+            "x-amz-credential",
+            "x-amz-date",
+            "x-amz-signature",
+            "x-amz-content-sha256",
+            "x-amz-trailer");
+
+    Optional<String> field(String name) {
+        return Optional.ofNullable(fields.get(name));
+    }
+
+    /** Refuses a form without this field with InvalidArgument. */
+    String required(String name) {
+        return field(name)
+                .filter(value -> !value.isEmpty())
+                .orElseThrow(() ->
+                        S3Error.INVALID_ARGUMENT.because("the form needs the field '" + name + "' before the file"));
+    }
+
+    /** Returns the headers of a PutObject that asks for the same. An empty field counts as missing. */
+    HttpHeaders asHeaders() {
+        HttpHeaders headers = new DefaultHttpHeaders();
+        fields.forEach((name, value) -> {
+            boolean isHeader =
+                    PLAIN_HEADERS.contains(name) || (name.startsWith("x-amz-") && !NO_HEADERS.contains(name));
+            if (isHeader && !value.isEmpty()) {
+                QueryHeaders.add(headers, name, value);
+            }
+        });
+        field("acl").filter(acl -> !acl.isEmpty()).ifPresent(acl -> QueryHeaders.add(headers, "x-amz-acl", acl));
+        field("tagging")
+                .filter(tags -> !tags.isEmpty())
+                .ifPresent(tags -> headers.set("x-amz-tagging", taggingHeader(tags)));
+        return headers;
+    }
+
+    private static String taggingHeader(String document) {
+        return Xml.parse(document.getBytes(UTF_8), "Tagging").required("TagSet").children("Tag").stream()
+                .map(tag -> PercentEncoding.COMPONENT.encode(tag.required("Key").text()) + "="
+                        + PercentEncoding.COMPONENT.encode(tag.required("Value").text()))
+                .collect(Collectors.joining("&"));
+    }
+}
