@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.function.UnaryOperator;
 
 /**
  * Stores named files. A bucket object is a handle: making one does no I/O, and calls fail with
@@ -133,10 +135,11 @@ public interface Bucket {
      * Writes a file out of stored bytes. It shares their chunks, and stays whole if the sources are deleted. Only the chunks in which a
      * range begins or ends are stored anew. Outcomes are those of {@link #put(String, byte[], PutOptions)}.
      *
-     * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others.
+     * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others. It keeps its notes too,
+     * but not their hold. If the options have notes, the copy keeps nothing of all this.
      *
      * @param pieces 1 to {@value #MAX_PIECES} pieces of any buckets
-     * @throws NotFoundException if a source does not exist, or has another version than its piece names
+     * @throws NotFoundException if a source does not exist, or lacks the version that its piece names
      * @throws InvalidRequestException if a range does not lie within its file, or for {@link Durability#FAST}
      */
     default FileInfo join(String key, List<Piece> pieces, PutOptions options) throws KeplerException {
@@ -279,7 +282,7 @@ public interface Bucket {
     }
 
     /**
-     * Deletes a file.
+     * Deletes a file. A bucket that keeps {@link Versions} adds a marker instead, whose id is that of the delete.
      *
      * @return true if the file existed. Deleting a missing file succeeds, unless the options have a condition
      * @throws PreconditionFailedException if the condition in the options does not hold
@@ -358,4 +361,29 @@ public interface Bucket {
      * Versions that were replaced by a concurrent write because of {@link Durability#FAST}. They are kept for a while.
      */
     Conflicts conflicts();
+
+    /** The older versions of files, if the bucket keeps them. */
+    Versions versions();
+
+    /**
+     * Changes the notes of a version, which keeps its id and its time.
+     *
+     * @param version empty for the current one
+     * @param change makes the new notes from the present ones. It runs again if another writer comes in between
+     * @throws NotFoundException if there is no such version
+     * @throws ForbiddenException if the new notes would shorten a retention. {@link Versions#replaceNotes} can override that
+     */
+    default FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change)
+            throws KeplerException {
+        return Waiting.forResult(annotateAsync(key, version, change));
+    }
+
+    /** Async twin of {@link #annotate}. */
+    default CompletableFuture<FileInfo> annotateAsync(
+            String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        return CompareAndSet.repeat(() -> version.map(id ->
+                        versions().snapshotAsync(key, id, GetOptions.defaults()).thenApply(FileSnapshot::info))
+                .orElseGet(() -> headAsync(key, GetOptions.defaults()))
+                .thenCompose(seen -> versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)));
+    }
 }

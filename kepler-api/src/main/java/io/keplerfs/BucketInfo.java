@@ -7,5 +7,11 @@ import java.time.Instant;
  *
  * @param name 3 to 63 characters
  * @param createdAt time of creation, by the clocks of the nodes
+ * @param settings what the bucket keeps
  */
-public record BucketInfo(String name, Instant createdAt) {}
+public record BucketInfo(String name, Instant createdAt, BucketSettings settings) {
+    /** Describes a bucket with the default settings. */
+    public BucketInfo(String name, Instant createdAt) {
+        this(name, createdAt, BucketSettings.DEFAULTS);
+    }
+}

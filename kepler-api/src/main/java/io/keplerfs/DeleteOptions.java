@@ -6,40 +6,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Says how a file is deleted. Immutable: start from a preset, and refine it with the {@code with} methods. Conditions and
  * retries are those of {@linkplain PutOptions a put}.
  */
 public final class DeleteOptions {
-    private static final DeleteOptions DEFAULTS = new DeleteOptions(
-            Durability.QUORUM,
-            Optional.empty(),
-            OptionalLong.empty(),
-            Optional.empty(),
-            false,
-            PutOptions.DEFAULT_TIMEOUT);
+    private static final DeleteOptions DEFAULTS = new DeleteOptions(new Values());
 
-    private final Durability durability;
-    private final Optional<String> ifMatch;
-    private final OptionalLong fencingToken;
-    private final Optional<VersionId> version;
-    private final boolean retry;
-    private final Duration timeout;
+    private final Values values;
 
-    private DeleteOptions(
-            Durability durability,
-            Optional<String> ifMatch,
-            OptionalLong fencingToken,
-            Optional<VersionId> version,
-            boolean retry,
-            Duration timeout) {
-        this.durability = Objects.requireNonNull(durability, "durability");
-        this.ifMatch = ifMatch;
-        this.fencingToken = fencingToken;
-        this.version = version;
-        this.retry = retry;
-        this.timeout = GetOptions.checkTimeout(timeout);
+    private DeleteOptions(Values values) {
+        this.values = values;
     }
 
     /** Deletes without a condition, with {@link Durability#QUORUM}. */
@@ -54,13 +33,28 @@ public final class DeleteOptions {
 
     /** Replaces {@link #durability()}. */
     public DeleteOptions withDurability(Durability value) {
-        return new DeleteOptions(value, ifMatch, fencingToken, version, retry, timeout);
+        Objects.requireNonNull(value, "durability");
+        return with(changed -> changed.durability = value);
     }
 
     /** Adds the condition of {@link #ifMatch(String)}. */
     public DeleteOptions withIfMatch(String etag) {
-        return new DeleteOptions(
-                durability, Optional.of(PutOptions.checkedEtag(etag)), fencingToken, version, retry, timeout);
+        return with(changed -> changed.ifMatch = Optional.of(PutOptions.checkedEtag(etag)));
+    }
+
+    /** Deletes only if the file exists. Otherwise the delete fails with {@link NotFoundException}. */
+    public DeleteOptions withIfPresent() {
+        return with(changed -> changed.onlyIfPresent = true);
+    }
+
+    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#tag() tag}. */
+    public DeleteOptions withIfTag(String tag) {
+        return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
+    }
+
+    /** Lets {@link Versions#delete} remove a version in spite of a retention of the mode {@link Hold.Mode#GOVERNANCE}. */
+    public DeleteOptions withHoldOverridden() {
+        return with(changed -> changed.overridesHold = true);
     }
 
     /**
@@ -70,13 +64,15 @@ public final class DeleteOptions {
      * @param token 0 or above
      */
     public DeleteOptions withFencingToken(long token) {
-        return new DeleteOptions(durability, ifMatch, PutOptions.checkedToken(token), version, retry, timeout);
+        return with(changed -> changed.fencingToken = PutOptions.checkedToken(token));
     }
 
     /** Gives a <b>new</b> delete an id of the caller's choice. See {@link PutOptions#withVersion}. */
     public DeleteOptions withVersion(VersionId newId) {
-        return new DeleteOptions(
-                durability, ifMatch, fencingToken, Optional.of(PutOptions.checked(newId)), false, timeout);
+        return with(changed -> {
+            changed.version = Optional.of(PutOptions.checked(newId));
+            changed.retry = false;
+        });
     }
 
     /**
@@ -86,61 +82,112 @@ public final class DeleteOptions {
      * @param sentId the id of the first attempt
      */
     public DeleteOptions retryOf(VersionId sentId) {
-        return new DeleteOptions(
-                durability, ifMatch, fencingToken, Optional.of(PutOptions.checked(sentId)), true, timeout);
+        return with(changed -> {
+            changed.version = Optional.of(PutOptions.checked(sentId));
+            changed.retry = true;
+        });
     }
 
     /** Replaces {@link #timeout()}. */
     public DeleteOptions withTimeout(Duration value) {
-        return new DeleteOptions(durability, ifMatch, fencingToken, version, retry, value);
+        return with(changed -> changed.timeout = GetOptions.checkTimeout(value));
     }
 
     /** How many copies of the delete are durable when the call returns. */
     public Durability durability() {
-        return durability;
+        return values.durability;
     }
 
     /** The etag that the current version must have. Empty for no such condition. */
     public Optional<String> ifMatch() {
-        return ifMatch;
+        return values.ifMatch;
+    }
+
+    /** True if the file must exist. */
+    public boolean onlyIfPresent() {
+        return values.onlyIfPresent;
+    }
+
+    /** The tag that the current version must have. Empty for no such condition. */
+    public Optional<String> ifTag() {
+        return values.ifTag;
+    }
+
+    /** True after {@link #withHoldOverridden()}. */
+    public boolean overridesHold() {
+        return values.overridesHold;
     }
 
     /** The token that is compared and stored. Empty for none. */
     public OptionalLong fencingToken() {
-        return fencingToken;
+        return values.fencingToken;
     }
 
     /** The id of the delete. Empty if the library chooses one. */
     public Optional<VersionId> version() {
-        return version;
+        return values.version;
     }
 
     /** True if a delete with this {@link #version()} may have happened before. See {@link #retryOf}. */
     public boolean isRetry() {
-        return retry;
+        return values.retry;
     }
 
     /** The longest wait for the commit. */
     public Duration timeout() {
-        return timeout;
+        return values.timeout;
     }
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof DeleteOptions options && all().equals(options.all());
+        return other instanceof DeleteOptions options && values.all().equals(options.values.all());
     }
 
     @Override
     public int hashCode() {
-        return all().hashCode();
+        return values.all().hashCode();
     }
 
     @Override
     public String toString() {
-        return "DeleteOptions" + all();
+        return "DeleteOptions" + values.all();
     }
 
-    private List<Object> all() {
-        return List.of(durability, ifMatch, fencingToken, version, retry, timeout);
+    private DeleteOptions with(Consumer<Values> change) {
+        Values changed = new Values(values);
+        change.accept(changed);
+        return new DeleteOptions(changed);
+    }
+
+    /** The options themselves. They change only while {@link #with} makes new ones. */
+    private static final class Values {
+        Durability durability = Durability.QUORUM;
+        Optional<String> ifMatch = Optional.empty();
+        boolean onlyIfPresent;
+        Optional<String> ifTag = Optional.empty();
+        boolean overridesHold;
+        OptionalLong fencingToken = OptionalLong.empty();
+        Optional<VersionId> version = Optional.empty();
+        boolean retry;
+        Duration timeout = PutOptions.DEFAULT_TIMEOUT;
+
+        Values() {}
+
+        Values(Values from) {
+            durability = from.durability;
+            ifMatch = from.ifMatch;
+            onlyIfPresent = from.onlyIfPresent;
+            ifTag = from.ifTag;
+            overridesHold = from.overridesHold;
+            fencingToken = from.fencingToken;
+            version = from.version;
+            retry = from.retry;
+            timeout = from.timeout;
+        }
+
+        List<Object> all() {
+            return List.of(
+                    durability, ifMatch, onlyIfPresent, ifTag, overridesHold, fencingToken, version, retry, timeout);
+        }
     }
 }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param modifiedAt time of the write in milliseconds, by the clocks of the nodes
  * @param receipt says where the write is durable. Present only in the result of a write. A repeated
  *     {@link PartUpload#complete} has none if the node of the first one has died
+ * @param notes what the writer keeps beside the version
+ * @param versioned whether it was written while the bucket kept {@link Versions}
  */
 public record FileInfo(
         String bucket,
@@ -27,12 +29,32 @@ public record FileInfo(
         String contentType,
         Map<String, String> metadata,
         Instant modifiedAt,
-        Optional<Receipt> receipt) {
+        Optional<Receipt> receipt,
+        Notes notes,
+        boolean versioned) {
     /** The content type of a file that was put without one. */
     public static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
 
     public FileInfo {
         metadata = Map.copyOf(metadata);
+    }
+
+    /** Describes a version without notes, in a bucket that keeps no versions. */
+    public FileInfo(
+            String bucket,
+            String key,
+            long sizeBytes,
+            VersionId version,
+            String contentType,
+            Map<String, String> metadata,
+            Instant modifiedAt,
+            Optional<Receipt> receipt) {
+        this(bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, Notes.NONE, false);
+    }
+
+    /** The tag of the notes, or the {@link #etag()} if they have none. {@link PutOptions#withIfTag} compares it. */
+    public String tag() {
+        return notes.tag().isEmpty() ? etag() : notes.tag();
     }
 
     /**
@@ -43,9 +65,24 @@ public record FileInfo(
         return version.toString();
     }
 
+    /** Replaces {@link #notes()}. */
+    public FileInfo withNotes(Notes value) {
+        return new FileInfo(
+                bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, value, versioned);
+    }
+
     /** Replaces {@link #receipt()}. Null for none. */
     public FileInfo withReceipt(@Nullable Receipt writeReceipt) {
         return new FileInfo(
-                bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, Optional.ofNullable(writeReceipt));
+                bucket,
+                key,
+                sizeBytes,
+                version,
+                contentType,
+                metadata,
+                modifiedAt,
+                Optional.ofNullable(writeReceipt),
+                notes,
+                versioned);
     }
 }

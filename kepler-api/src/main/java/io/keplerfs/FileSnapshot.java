@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,6 +26,14 @@ public interface FileSnapshot {
     default InputStream stream() {
         return stream(0, info().sizeBytes());
     }
+
+    /** Lists the parts that have bytes, if the file or the source of its copy was uploaded in parts. Otherwise it is empty. */
+    default List<PartInfo> parts() throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).partsAsync());
+    }
+
+    /** Async twin of {@link #parts}. */
+    CompletableFuture<List<PartInfo>> partsAsync();
 
     /** Async twin of {@link #stream(long, long)}, for a range that fits into memory. */
     CompletableFuture<byte[]> readAsync(long offset, int length);

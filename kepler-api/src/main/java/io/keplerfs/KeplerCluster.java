@@ -5,6 +5,7 @@ import java.net.URISyntaxException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /**
  * Gives access to the files and the members of a cluster. {@link KeplerNode#cluster()} returns the one of a node in
@@ -63,8 +64,63 @@ public interface KeplerCluster extends AutoCloseable {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).createBucketAsync(name));
     }
 
-    /** Async twin of {@link #createBucket}. */
+    /** Async twin of {@link #createBucket(String)}. */
     CompletableFuture<Bucket> createBucketAsync(String name);
+
+    /**
+     * Creates a bucket with these settings. A bucket that exists keeps its own.
+     *
+     * @return the bucket as it is now
+     */
+    default BucketInfo createBucket(String name, BucketSettings settings) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).createBucketAsync(name, settings));
+    }
+
+    /** Async twin of {@link #createBucket(String, BucketSettings)}. */
+    CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings);
+
+    /**
+     * Describes a bucket. The node answers from its memory, as it does for a put. See {@link #replaceSettings} for how new that is.
+     *
+     * @throws NotFoundException if the bucket does not exist
+     */
+    default BucketInfo bucketInfo(String name) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).bucketInfoAsync(name));
+    }
+
+    /** Async twin of {@link #bucketInfo}. */
+    CompletableFuture<BucketInfo> bucketInfoAsync(String name);
+
+    /**
+     * Changes the settings of a bucket. Outcomes are those of {@link #replaceSettings}.
+     *
+     * @param change makes the new settings from the present ones. It runs again if another writer comes in between
+     */
+    default BucketInfo changeBucket(String name, UnaryOperator<BucketSettings> change) throws KeplerException {
+        return Waiting.forResult(changeBucketAsync(name, change));
+    }
+
+    /** Async twin of {@link #changeBucket}. */
+    default CompletableFuture<BucketInfo> changeBucketAsync(String name, UnaryOperator<BucketSettings> change) {
+        return CompareAndSet.repeat(() ->
+                bucketInfoAsync(name).thenCompose(seen -> replaceSettingsAsync(seen, change.apply(seen.settings()))));
+    }
+
+    /**
+     * Replaces the settings of a bucket, if it is still as the caller has seen it. When the call returns, every node that answers
+     * follows the new settings. Other nodes follow within ten seconds, unless they cannot reach the owners of the bucket's record. A
+     * change of versioning waits for these ten seconds if a member does not answer.
+     *
+     * @throws PreconditionFailedException if the bucket has other settings by now, or was created anew
+     * @throws InvalidRequestException if {@link BucketSettings} does not allow this change
+     * @throws NotFoundException if the bucket does not exist
+     */
+    default BucketInfo replaceSettings(BucketInfo seen, BucketSettings settings) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).replaceSettingsAsync(seen, settings));
+    }
+
+    /** Async twin of {@link #replaceSettings}. */
+    CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings);
 
     /** Returns a bucket without checking that it exists. Does no I/O. */
     Bucket bucket(String name);
@@ -78,11 +134,11 @@ public interface KeplerCluster extends AutoCloseable {
     CompletableFuture<List<BucketInfo>> bucketsAsync();
 
     /**
-     * Deletes an empty bucket. For about ten seconds, other nodes may still accept puts into it. If they cannot reach the
+     * Deletes an empty bucket. For ten seconds, nodes that do not answer may still accept puts into it. If they cannot reach the
      * owners of its record, or if the puts are {@link Durability#FAST}, they may do so for longer. Such a file appears when a
      * bucket of this name is created again.
      *
-     * @throws PreconditionFailedException if the bucket contains files
+     * @throws PreconditionFailedException if the bucket contains files, older versions or markers
      * @throws NotFoundException if the bucket does not exist
      */
     default void deleteBucket(String name) throws KeplerException {

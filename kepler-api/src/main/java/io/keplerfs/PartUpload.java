@@ -46,7 +46,7 @@ public interface PartUpload {
      * Stores a part, or replaces it. The stream is read to its end and not closed.
      *
      * @param number 1 to {@value #MAX_PARTS}
-     * @param options only durability, timeout and progress count
+     * @param options only durability, timeout, progress and the tag of the notes count
      * @throws InvalidRequestException if the upload has a {@link PartLayout} and the part does not fit it
      * @throws NotFoundException also if the upload is complete
      */
@@ -76,7 +76,8 @@ public interface PartUpload {
      * left out. The file is written once at
      * most: for two days, a repeated call returns the same version. The upload stays open if the call is refused.
      *
-     * @param options a condition or fencing token replaces that of the beginning. Content type and metadata do not count
+     * @param options a condition, a fencing token and notes replace those of the beginning.
+     *     Content type and metadata do not count
      * @throws InvalidRequestException if parts are missing. The message names them
      * @throws PreconditionFailedException if the condition does not hold
      */

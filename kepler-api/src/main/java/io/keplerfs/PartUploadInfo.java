@@ -13,7 +13,10 @@ import java.util.Optional;
  * @param layout sizes of the file and its parts. Empty if the parts may have any size
  * @param contentType media type that the file gets
  * @param metadata pairs that the file gets
- * @param expiresAt when the cluster forgets the upload, unless another part arrives
+ * @param expiresAt when the cluster forgets the upload, unless another part arrives. Empty for an upload
+ *     {@linkplain PutOptions#withoutExpiry() without expiry}
+ * @param begunAt when the upload began
+ * @param notes notes that the file gets, unless its completion has others
  */
 public record PartUploadInfo(
         String key,
@@ -22,7 +25,9 @@ public record PartUploadInfo(
         Optional<PartLayout> layout,
         String contentType,
         Map<String, String> metadata,
-        Instant expiresAt) {
+        Optional<Instant> expiresAt,
+        Instant begunAt,
+        Notes notes) {
     public PartUploadInfo {
         metadata = Map.copyOf(metadata);
     }

@@ -11,7 +11,7 @@ public interface PartUploads {
      * Begins an upload.
      *
      * @param layout the sizes that the parts must have. Empty for parts of any size
-     * @param options content type, metadata, condition and fencing token of the file. The last two are checked now, and again at the
+     * @param options content type, metadata, notes, condition and fencing token of the file. The last two are checked now, and again at the
      *     completion
      */
     default PartUpload begin(String key, Optional<PartLayout> layout, PutOptions options) throws KeplerException {

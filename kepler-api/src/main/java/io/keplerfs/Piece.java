@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param bucket bucket of the file
  * @param key key of the file
- * @param version the version that must be the current one. Empty for whichever is current
+ * @param version the current version or one of the older {@link Versions}. Empty for whichever is current
  * @param offset first byte, from 0
  * @param length number of bytes, or {@link #TO_END}
  */

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Says how a file is written. Immutable: start from a preset, and refine it with the {@code with} methods, which return
@@ -25,7 +26,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>A put can have one condition on the current version, {@link #ifAbsent()} or {@link #ifMatch(String)}. A fencing
- * token can be added to either.
+ * token and conditions on the tag can be added to either.
  */
 public final class PutOptions {
     /** Long enough for a slow disk to fsync under load, short enough for a person to wait. */
@@ -156,6 +157,43 @@ public final class PutOptions {
         return id;
     }
 
+    /** Writes only if the file exists. Otherwise the put fails with {@link NotFoundException}. */
+    public PutOptions withIfPresent() {
+        return with(changed -> changed.onlyIfPresent = true);
+    }
+
+    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#tag() tag}. */
+    public PutOptions withIfTag(String tag) {
+        return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
+    }
+
+    /** Writes only if the file does not exist, or if it has another {@linkplain FileInfo#tag() tag}. */
+    public PutOptions withIfNotTag(String tag) {
+        return with(changed -> changed.ifNotTag = Optional.of(tag));
+    }
+
+    /** Replaces {@link #notes()}, and removes {@link #notesAtEnd()}. */
+    public PutOptions withNotes(Notes value) {
+        Objects.requireNonNull(value, "notes");
+        return with(changed -> {
+            changed.notes = value;
+            changed.notesAtEnd = Optional.empty();
+        });
+    }
+
+    /**
+     * Takes the notes from a function that is asked once, after the last byte was read. So they can hold a hash of the content. The
+     * function must not block. If it throws, the put fails with that exception, and nothing becomes visible.
+     */
+    public PutOptions withNotesAtEnd(Supplier<Notes> source) {
+        return with(changed -> changed.notesAtEnd = Optional.of(source));
+    }
+
+    /** Keeps an upload in parts that begins with these options until it is completed or aborted, however long that takes. */
+    public PutOptions withoutExpiry() {
+        return with(changed -> changed.expires = false);
+    }
+
     /** Replaces {@link #timeout()}. */
     public PutOptions withTimeout(Duration value) {
         Duration checked = GetOptions.checkTimeout(value);
@@ -181,6 +219,36 @@ public final class PutOptions {
     /** True if the file must not exist. */
     public boolean onlyIfAbsent() {
         return values.onlyIfAbsent;
+    }
+
+    /** True if the file must exist. */
+    public boolean onlyIfPresent() {
+        return values.onlyIfPresent;
+    }
+
+    /** The tag that the current version must have. Empty for no such condition. */
+    public Optional<String> ifTag() {
+        return values.ifTag;
+    }
+
+    /** The tag that the current version must not have. Empty for no such condition. */
+    public Optional<String> ifNotTag() {
+        return values.ifNotTag;
+    }
+
+    /** The notes that are stored with the file, unless there is a {@link #notesAtEnd()}. */
+    public Notes notes() {
+        return values.notes;
+    }
+
+    /** See {@link #withNotesAtEnd}. */
+    public Optional<Supplier<Notes>> notesAtEnd() {
+        return values.notesAtEnd;
+    }
+
+    /** False after {@link #withoutExpiry()}. */
+    public boolean expires() {
+        return values.expires;
     }
 
     /** The token that is compared and stored. Empty for none. */
@@ -253,8 +321,9 @@ public final class PutOptions {
     private PutOptions with(Consumer<Values> change) {
         Values changed = new Values(values);
         change.accept(changed);
-        if (changed.onlyIfAbsent && changed.ifMatch.isPresent()) {
-            throw new IllegalArgumentException("ifAbsent and ifMatch exclude each other");
+        if (changed.onlyIfAbsent && (changed.ifMatch.isPresent() || changed.onlyIfPresent)) {
+            throw new IllegalArgumentException(
+                    "ifAbsent and " + (changed.onlyIfPresent ? "ifPresent" : "ifMatch") + " exclude each other");
         }
         return new PutOptions(changed);
     }
@@ -264,6 +333,12 @@ public final class PutOptions {
         Durability durability = Durability.QUORUM;
         Optional<String> ifMatch = Optional.empty();
         boolean onlyIfAbsent;
+        boolean onlyIfPresent;
+        Optional<String> ifTag = Optional.empty();
+        Optional<String> ifNotTag = Optional.empty();
+        Notes notes = Notes.NONE;
+        Optional<Supplier<Notes>> notesAtEnd = Optional.empty();
+        boolean expires = true;
         OptionalLong fencingToken = OptionalLong.empty();
         String contentType = FileInfo.DEFAULT_CONTENT_TYPE;
         Map<String, String> metadata = Map.of();
@@ -278,6 +353,12 @@ public final class PutOptions {
             durability = from.durability;
             ifMatch = from.ifMatch;
             onlyIfAbsent = from.onlyIfAbsent;
+            onlyIfPresent = from.onlyIfPresent;
+            ifTag = from.ifTag;
+            ifNotTag = from.ifNotTag;
+            notes = from.notes;
+            notesAtEnd = from.notesAtEnd;
+            expires = from.expires;
             fencingToken = from.fencingToken;
             contentType = from.contentType;
             metadata = from.metadata;
@@ -292,6 +373,12 @@ public final class PutOptions {
                     durability,
                     ifMatch,
                     onlyIfAbsent,
+                    onlyIfPresent,
+                    ifTag,
+                    ifNotTag,
+                    notes,
+                    notesAtEnd,
+                    expires,
                     fencingToken,
                     contentType,
                     metadata,

@@ -12,11 +12,13 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -123,6 +125,11 @@ final class MemoryBucket implements Bucket {
         }
 
         @Override
+        public CompletableFuture<List<PartInfo>> partsAsync() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public CompletableFuture<byte[]> readAsync(long offset, int length) {
             throw new UnsupportedOperationException("a lock file is empty");
         }
@@ -162,6 +169,11 @@ final class MemoryBucket implements Bucket {
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
         throw new UnsupportedOperationException("no lock reads changes");
+    }
+
+    @Override
+    public Versions versions() {
+        throw new UnsupportedOperationException();
     }
 
     @Override

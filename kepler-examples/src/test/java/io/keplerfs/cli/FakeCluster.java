@@ -2,6 +2,7 @@ package io.keplerfs.cli;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ChangePage;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Conflict;
@@ -19,6 +20,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
@@ -26,6 +28,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.Subscription;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
@@ -118,6 +121,21 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     public boolean isClosed() {
         return closed;
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
+        throw new UnsupportedOperationException();
     }
 
     @Override
@@ -364,6 +382,11 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         }
 
         @Override
+        public Versions versions() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public Conflicts conflicts() {
             return new FakeConflicts(name);
         }
@@ -457,6 +480,11 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         @Override
         public FileInfo info() {
             return stored.info();
+        }
+
+        @Override
+        public CompletableFuture<List<PartInfo>> partsAsync() {
+            throw new UnsupportedOperationException();
         }
 
         @Override

@@ -22,6 +22,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import java.io.IOException;
 import java.io.InputStream;
@@ -201,6 +202,11 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
         return client.async(() -> client.send(requests.changes(name, cursor), ResponseJson::changePage));
+    }
+
+    @Override
+    public Versions versions() {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.keplerfs.client;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
@@ -111,6 +112,21 @@ public final class RemoteCluster
                 new GatewayClient(new Connections(clock, credentials.caFile()), selector, threads, callbackThreads),
                 pollPeriod,
                 threads);
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -2,7 +2,9 @@ package io.keplerfs.client;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.PartInfo;
 import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -19,6 +21,11 @@ record RemoteFileSnapshot(FileInfo info, RemoteStream.Ranges ranges, GatewayClie
                     + " is not within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
         }
         return new RemoteStream(info, ranges, client, offset, length);
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        throw new UnsupportedOperationException();
     }
 
     @Override

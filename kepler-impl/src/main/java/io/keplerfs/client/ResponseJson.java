@@ -15,6 +15,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUploadInfo;
@@ -92,7 +93,9 @@ final class ResponseJson {
                 optional(upload, "sizeBytes").map(size -> new PartLayout(size.getAsLong())),
                 text(upload, "contentType"),
                 pairs(field(upload, "metadata").getAsJsonObject()),
-                Instant.parse(text(upload, "expiresAt")));
+                optional(upload, "expiresAt").map(end -> Instant.parse(end.getAsString())),
+                Instant.EPOCH,
+                Notes.NONE);
     }
 
     static List<PartInfo> parts(Response response) throws IOException {
@@ -108,7 +111,8 @@ final class ResponseJson {
                 field(part, "part").getAsInt(),
                 field(part, "sizeBytes").getAsLong(),
                 text(part, "tag"),
-                optional(part, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())));
+                optional(part, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())),
+                Instant.EPOCH);
     }
 
     static ChangePage changePage(Response response) throws IOException {

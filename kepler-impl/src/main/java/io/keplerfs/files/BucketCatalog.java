@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the records of buckets. A record is cached for a while, which saves every put and get a quorum read. The price is that
- * a put may succeed shortly after the bucket was deleted through another node, or as long as a partition hides the deletion.
+ * Finds the records of buckets. A record is cached for a while, which saves every put and get a quorum read. {@link BucketChanges} tells
+ * every node that it reaches of a change. Other nodes follow the old record for that while, or as long as a partition hides the new one.
  * Thread-safe.
  */
 final class BucketCatalog {
-    private static final Duration CACHE_TIME = Duration.ofSeconds(10);
+    static final Duration CACHE_TIME = Duration.ofSeconds(10);
     /** How long a caller waits for a newer record than the cached one. */
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
     /** Prefix of a setting of the store per bucket: the bucket's record, or nothing after the bucket was deleted. */
@@ -35,7 +35,12 @@ final class BucketCatalog {
     private final CurrentVersionReader versions;
     private final Map<String, Cached> cache = new ConcurrentHashMap<>();
 
-    private record Cached(BucketRecord record, long atNanos) {}
+    /**
+     * @param record empty for a bucket that was deleted just now, so that a slow read does not bring it back
+     * @param stamp the place of the record in the order of its register
+     * @param atNanos a time at which the record was the newest
+     */
+    private record Cached(Optional<BucketRecord> record, long stamp, long atNanos, long cachedNanos) {}
 
     BucketCatalog(NodeContext node, CurrentVersionReader versions) {
         this.node = node;
@@ -48,16 +53,40 @@ final class BucketCatalog {
             return completedFuture(BucketRecord.UNRECORDED);
         }
         Cached cached = cache.get(bucket);
-        if (cached != null && node.loop().nanoTime() - cached.atNanos() < CACHE_TIME.toNanos()) {
-            return completedFuture(cached.record());
-        }
-        if (cached == null) {
+        if (cached == null || cached.record().isEmpty()) {
             return newest(bucket, timeout);
+        } else if (isFresh(cached)) {
+            return completedFuture(cached.record().get());
         }
         // A partition may separate this node from the owners of the record, but not from those of a file. Then files of
         // a cached bucket can still be read and written.
         return newest(bucket, Comparators.min(timeout, CHECK_TIMEOUT))
-                .exceptionallyCompose(Futures.fallback(UnavailableException.class, cached.record()));
+                .exceptionallyCompose(Futures.fallback(
+                        UnavailableException.class, cached.record().get()));
+    }
+
+    private boolean isFresh(Cached cached) {
+        return node.loop().nanoTime() - cached.atNanos() < CACHE_TIME.toNanos();
+    }
+
+    /** The newest record that this node knows of a bucket that was {@linkplain #require required} a moment ago. */
+    BucketRecord known(String bucket) {
+        return cached(bucket).orElse(BucketRecord.UNRECORDED);
+    }
+
+    /** Whether no call that turns versioning on can have returned yet. */
+    boolean surelyKeepsNoVersions(String bucket) {
+        Cached cached = cache.get(bucket);
+        return cached == null
+                ? bucket.startsWith(PartUploadName.PARTS)
+                : isFresh(cached)
+                        && cached.record()
+                                .filter(record -> !record.keepsVersions())
+                                .isPresent();
+    }
+
+    private Optional<BucketRecord> cached(String bucket) {
+        return Optional.ofNullable(cache.get(bucket)).flatMap(Cached::record);
     }
 
     /** As {@link #require}, but also completes for a deleted bucket. For the cleanup after its files. */
@@ -67,9 +96,11 @@ final class BucketCatalog {
                 .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED));
     }
 
-    private CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
+    /** As {@link #require}, but never from the cache. */
+    CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
+        long begunNanos = node.loop().nanoTime();
         return versions.newest(BucketRecord.registerOf(bucket), timeout)
-                .thenCompose(value -> remember(bucket, value)
+                .thenCompose(value -> remember(bucket, value, begunNanos)
                         .map(CompletableFuture::completedFuture)
                         .orElseGet(() -> failedFuture(missing(bucket))));
     }
@@ -81,13 +112,13 @@ final class BucketCatalog {
      * @param timeout for asking other nodes. If too few can be reached, the call fails at once
      */
     CompletableFuture<BucketRecord> requireLocal(String bucket, Duration timeout) {
-        Cached cached = cache.get(bucket);
-        if (cached != null) {
-            return completedFuture(cached.record());
+        Optional<BucketRecord> cached = cached(bucket);
+        if (cached.isPresent()) {
+            return completedFuture(cached.get());
         }
         return versions.local(BucketRecord.registerOf(bucket))
-                .thenCompose(
-                        value -> value.isNone() ? fromEarlierRun(bucket) : completedFuture(remember(bucket, value)))
+                .thenCompose(value ->
+                        value.isNone() ? fromEarlierRun(bucket) : completedFuture(remember(bucket, value, longAgo())))
                 .thenCompose(record ->
                         record.map(CompletableFuture::completedFuture).orElseGet(() -> askOwners(bucket, timeout)));
     }
@@ -108,19 +139,40 @@ final class BucketCatalog {
                         cause -> new UnavailableException(problem + cause.getMessage(), cause)));
     }
 
-    /** Caches the value of a bucket's register. Empty if the bucket does not exist. */
-    Optional<BucketRecord> remember(String bucket, RegisterValue value) {
-        if (value.absent()) {
-            cache.remove(bucket);
-            persist(bucket, new byte[0]);
-            return Optional.empty();
+    /**
+     * Caches the value of a bucket's register, unless a newer one has arrived meanwhile. Empty if the bucket does not exist.
+     *
+     * @param atNanos when the read or write of the value began
+     */
+    synchronized Optional<BucketRecord> remember(String bucket, RegisterValue value, long atNanos) {
+        Cached before = cache.get(bucket);
+        // A read that began later counts in any case, because another cluster that this node joins has other stamps.
+        if (before != null && before.stamp() > value.time() && before.cachedNanos() - atNanos >= 0) {
+            return before.record();
         }
-        BucketRecord record = BucketRecord.fromBytes(value.payload());
-        Cached before = cache.put(bucket, new Cached(record, node.loop().nanoTime()));
-        if (before == null || !before.record().equals(record)) {
-            persist(bucket, record.toBytes());
+        Cached now = new Cached(
+                BucketRecord.of(value), value.time(), atNanos, node.loop().nanoTime());
+        if (now.record().isEmpty()) {
+            cache.values().removeIf(other -> other.record().isEmpty() && other.cachedNanos() - longAgo() < 0);
         }
-        return Optional.of(record);
+        // Anybody can ask for a bucket that never was.
+        if (before != null || !value.isNone()) {
+            cache.put(bucket, now);
+        }
+        if (before == null || !before.record().equals(now.record())) {
+            persist(bucket, now.record().map(BucketRecord::toBytes).orElse(new byte[0]));
+        }
+        return now.record();
+    }
+
+    /** Takes a value that another node has written. Its message may have been slow, so it does not prolong the trust in the cache. */
+    synchronized void hear(String bucket, RegisterValue value) {
+        Cached before = cache.get(bucket);
+        remember(bucket, value, before == null ? longAgo() : before.atNanos());
+    }
+
+    private long longAgo() {
+        return node.loop().nanoTime() - CACHE_TIME.toNanos();
     }
 
     /** Local reads and fast writes need the bucket even after a restart within a partition. */

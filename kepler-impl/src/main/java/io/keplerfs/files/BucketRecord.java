@@ -1,39 +1,82 @@
 package io.keplerfs.files;
 
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
  * A bucket, as its register in the reserved bucket {@code $buckets} stores it.
  *
  * <pre>
- * u8 format = 1 | long created, ms since 1970 | uint shards
+ * u8 format = 2 | long created, ms since 1970 | uint shards | u8 versioning: 0 off, 1 on, 2 suspended | bool holds | pairs
  * </pre>
+ *
+ * <p>A bucket with the default settings is written in format 1, which ends after the shards. Earlier releases read only that.
  *
  * @param createdMillis time of creation by the clock of the creating node, in milliseconds since 1970
  * @param shards number of parts of its key space, fixed for its life
  */
-record BucketRecord(long createdMillis, int shards) {
+record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
     /** Reserved bucket with one register per bucket. It has one shard. */
     static final String BUCKETS = "$buckets";
     /** Spreads the manifests of a bucket over up to 16 sets of owners. A listing asks each of them. */
     static final int DEFAULT_SHARDS = 16;
 
     /** Stands for a bucket that has no record, because it was deleted or holds conflicts or uploads in parts. */
-    static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS);
+    static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS, BucketSettings.DEFAULTS);
 
-    private static final int FORMAT = 1;
+    private static final int FORMAT = 2;
+    private static final int FORMAT_WITHOUT_SETTINGS = 1;
 
     byte[] toBytes() {
-        return new WireWriter().u8(FORMAT).int64(createdMillis).uint(shards).toBytes();
+        boolean plain = settings.equals(BucketSettings.DEFAULTS);
+        WireWriter out = new WireWriter()
+                .u8(plain ? FORMAT_WITHOUT_SETTINGS : FORMAT)
+                .int64(createdMillis)
+                .uint(shards);
+        return (plain
+                        ? out
+                        : out.constant(settings.versioning())
+                                .bool(settings.holds())
+                                .pairs(settings.notes()))
+                .toBytes();
     }
 
     static BucketRecord fromBytes(byte[] bytes) {
-        WireReader in = new WireReader(bytes).format("bucket record", FORMAT);
-        return new BucketRecord(in.int64(), in.uint());
+        boolean plain = bytes.length > 0 && bytes[0] == FORMAT_WITHOUT_SETTINGS;
+        WireReader in = new WireReader(bytes).format("bucket record", plain ? FORMAT_WITHOUT_SETTINGS : FORMAT);
+        return new BucketRecord(
+                in.int64(),
+                in.uint(),
+                plain
+                        ? BucketSettings.DEFAULTS
+                        : new BucketSettings(in.constant(Versioning.class), in.bool(), in.pairs()));
+    }
+
+    /** Empty if the register holds no bucket. */
+    static Optional<BucketRecord> of(RegisterValue value) {
+        return value.absent() ? Optional.empty() : Optional.of(fromBytes(value.payload()));
+    }
+
+    BucketRecord with(BucketSettings other) {
+        return new BucketRecord(createdMillis, shards, other);
+    }
+
+    /** Whether its files can have markers and older versions. */
+    boolean keepsVersions() {
+        return settings.versioning() != Versioning.OFF;
+    }
+
+    BucketInfo info(String name) {
+        return new BucketInfo(name, Instant.ofEpochMilli(createdMillis), settings);
     }
 
     /** Whether the register holds a manifest. Of the reserved buckets, only those of parts do. */

@@ -13,6 +13,7 @@ import io.keplerfs.register.ChangeCursor;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,23 +47,32 @@ record ChangeFeed(NodeContext node, BucketCatalog buckets, Lister lister) {
     }
 
     private CompletableFuture<ChangePage> read(String bucket, ChangeBatch batch) {
-        Map<RegisterKey, RegisterValue> values = new ConcurrentHashMap<>();
+        Map<RegisterKey, Newest> values = new ConcurrentHashMap<>();
         return Futures.all(
                         batch.changed().entrySet(),
                         seen -> node.registers()
                                 .readSettled(seen.getKey(), seen.getValue(), TIMEOUT)
-                                .thenAccept(value -> values.put(seen.getKey(), value.withPayload(new byte[0]))))
+                                .thenAccept(value -> values.put(seen.getKey(), Newest.of(value))))
                 .thenApply(all -> page(bucket, batch, values));
     }
 
-    private static ChangePage page(String bucket, ChangeBatch batch, Map<RegisterKey, RegisterValue> values) {
+    /** The newest version, marker or tombstone of a key. Its id is {@link VersionId#NONE} if the key was never written. */
+    private record Newest(VersionId id, boolean deleted) {
+        static Newest of(RegisterValue value) {
+            return StoredVersion.newest(value)
+                    .map(version -> new Newest(version.id(), version.isMarker()))
+                    .orElseGet(() -> new Newest(value.id(), true));
+        }
+    }
+
+    private static ChangePage page(String bucket, ChangeBatch batch, Map<RegisterKey, Newest> values) {
         List<Change> changes = new ArrayList<>();
         for (RegisterKey key : batch.changed().keySet()) {
-            RegisterValue value = Objects.requireNonNull(values.get(key));
+            Newest value = Objects.requireNonNull(values.get(key));
             batch.pass(key);
-            if (!value.isNone()) {
+            if (!value.id().equals(VersionId.NONE)) {
                 changes.add(new Change(
-                        key.key(), value.id(), value.absent(), batch.cursor().toText(bucket)));
+                        key.key(), value.id(), value.deleted(), batch.cursor().toText(bucket)));
             }
         }
         return new ChangePage(changes, batch.cursor().toText(bucket), batch.hasMore());

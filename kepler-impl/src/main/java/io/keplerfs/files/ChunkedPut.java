@@ -1,21 +1,18 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
-import io.keplerfs.IndeterminateException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +30,7 @@ final class ChunkedPut {
     private VersionId version;
     private Upload upload;
     private Manifest manifest;
-    private boolean mayAppear;
+    private UploadCommit commit;
 
     ChunkedPut(FileWriter writer, PutOptions options, FileWriter.CommitGate gate) {
 
@@ -50,10 +47,11 @@ final class ChunkedPut {
                 .thenCompose(holds -> chooseVersion())
                 .thenCompose(chosen -> beginUpload())
                 .thenCompose(begun -> storeChunks(chunker))
-                .thenCompose(stored -> gate.pass(version, manifest))
+                .thenCompose(stored -> addNotesAtEnd())
+                .thenCompose(noted -> gate.pass(version, manifest))
                 // The point of no return. From here on the file may appear, even if this node crashes.
                 .thenComposeAsync(this::commit, node.loop()::execute)
-                .whenComplete((file, failure) -> endUpload(failure != null));
+                .whenComplete((file, failure) -> endUpload());
     }
 
     private CompletableFuture<Void> findRegister(String bucket, String key) {
@@ -67,27 +65,39 @@ final class ChunkedPut {
     private CompletableFuture<Void> beginUpload() {
         return writer.uploads()
                 .begin(register.bucket(), register.key(), options)
-                .thenAccept(begun -> upload = begun);
+                .thenAccept(begun -> {
+                    upload = begun;
+                    commit = new UploadCommit(node, writer.uploads(), register, begun);
+                });
     }
 
     private CompletableFuture<Void> storeChunks(Function<Upload, CompletableFuture<Manifest>> chunker) {
         return chunker.apply(upload).thenAccept(stored -> manifest = stored);
     }
 
-    /** Makes the manifest the newest version of its register. The hints become durable meanwhile. */
+    private CompletableFuture<Void> addNotesAtEnd() {
+        return options.notesAtEnd().isEmpty()
+                ? completedFuture(null)
+                : completedFuture(options)
+                        .thenComposeAsync(
+                                FileWriter::withLastNotes, node.workers().hashing())
+                        .thenAccept(noted -> manifest = manifest.withNotes(noted.notes()));
+    }
+
+    /** Makes the manifest the newest version of its register. */
     private CompletableFuture<FileInfo> commit(BallotWindow allowed) {
-        mayAppear = true;
         if (options.durability() == Durability.FAST) {
             return commitHere();
         }
-        upload.hintLacking();
-        BallotWindow inTime =
-                UploadIdGenerator.commitBallots(manifest.upload(), node.limits().longestUpload());
-        return writer.commitManifest(register, version, manifest, allowed.and(inTime), options)
-                .exceptionallyCompose(failure -> failedFuture(outcome(CompletionFailures.unwrap(failure))))
-                .thenCompose(done -> upload.awaitHints(manifest)
-                        .exceptionallyCompose(failure -> failedFuture(ManifestCommitter.notRecorded(version, failure)))
-                        .thenApplyAsync(hinted -> confirm(done), node.loop()::execute));
+        NewVersion put = writer.edit(register, version, manifest, WriteCondition.of(options));
+        return commit.run(
+                        version, manifest, inTime -> writer.commit(put, FileWriter.terms(options, allowed.and(inTime))))
+                .thenApply(done -> {
+                    int copies = Math.min(upload.fewestCopies(), done.acked().size());
+                    return put.info()
+                            .withReceipt(
+                                    FileWriter.receipt(options, done, copies, upload.owners(), upload.lackingOwners()));
+                });
     }
 
     /** Makes the manifest durable on this node only. {@link FastWrites} delivers it to its owners later. */
@@ -95,13 +105,20 @@ final class ChunkedPut {
         ChangeFunction.Write write = new ChangeFunction.Write(manifest.toBytes(), false);
         return upload.hintsOfFastWrite(manifest)
                 .exceptionallyCompose(failure -> failedFuture(withoutHints(CompletionFailures.unwrap(failure))))
-                .thenCompose(hints -> writer.fastWrites()
-                        .write(register, version, options.isRetry(), write, tables -> hints.forEach(tables::enqueue)))
+                .thenCompose(hints -> {
+                    commit.keepReferences();
+                    return writer.fastWrites()
+                            .write(
+                                    register,
+                                    version,
+                                    options.isRetry(),
+                                    write,
+                                    tables -> hints.forEach(tables::enqueue));
+                })
                 .thenApply(value -> writer.fastInfo(register, manifest, value, upload.owners()));
     }
 
     private UnavailableException withoutHints(@Nullable Throwable failure) {
-        mayAppear = false;
         String message = "put " + ManifestCommitter.name(register)
                 + ": this node could not record which owners lack its chunks (" + failure + "). Nothing was changed";
         return failure instanceof DiskFullException
@@ -109,47 +126,9 @@ final class ChunkedPut {
                 : new UnavailableException(message, failure);
     }
 
-    /** Only a refusal by the register proves that the chunks are not needed. */
-    private Throwable outcome(@Nullable Throwable failure) {
-        if (failure instanceof UnavailableException || failure instanceof PreconditionFailedException) {
-            mayAppear = false;
-            return failure;
+    private void endUpload() {
+        if (commit != null) {
+            commit.end();
         }
-        // Nobody waits for these hints, but the file needs them if it appears.
-        upload.awaitHints(manifest);
-        String unknown = "the outcome of the commit of version " + version + " is unknown (" + failure + ")";
-        return failure instanceof IndeterminateException
-                ? failure
-                : new IndeterminateException(unknown + ". It may still appear. Repeating it is safe", version, failure);
-    }
-
-    private FileInfo confirm(ChangeResult.Done done) {
-        if (Manifest.isOf(done.value(), manifest.upload())) {
-            node.chunkHandoff().references().confirm(manifest.upload(), upload.owners());
-        } else {
-            // An earlier try of this write was committed, with chunks of its own, or a later write has replaced it.
-            askRegisterLater();
-        }
-        int copies = Math.min(upload.fewestCopies(), done.acked().size());
-        return manifest.info(register, version)
-                .withReceipt(FileWriter.receipt(options, done, copies, upload.owners(), upload.lackingOwners()));
-    }
-
-    /** A fast write in doubt may still be delivered at any time, so only the age of its references ends it. */
-    private void endUpload(boolean failed) {
-        if (upload == null) {
-            return;
-        }
-        writer.uploads().end(upload);
-        if (!mayAppear) {
-            upload.abandon();
-        } else if (failed && options.durability() != Durability.FAST) {
-            askRegisterLater();
-        }
-    }
-
-    private void askRegisterLater() {
-
-        node.queue().add(List.of(ReleaseTask.ended(node.queue(), register, version, manifest, node.nowMillis())));
     }
 }

@@ -4,24 +4,38 @@ import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.util.Optional;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * A version that is stored in chunks: a file, a part, or the loser of a conflict.
+ * A version that is stored in chunks: a file, a part, a page of older versions, or the loser of a conflict.
  *
  * @param file the file that its references name. For a loser the shard is unknown
  */
 record ChunkedVersion(RegisterKey file, VersionId id, Manifest manifest, boolean isLoser) {
-    /** The version in the value of any register. Throws {@code MalformedMessageException} if it cannot be read. */
-    static Optional<ChunkedVersion> in(RegisterKey key, RegisterValue value) {
+    /** Those that the value of any register names itself. Throws {@code MalformedMessageException} if it cannot be read. */
+    static List<ChunkedVersion> in(RegisterKey key, RegisterValue value) {
         boolean isLoser = key.bucket().equals(ConflictRecord.CONFLICTS);
         if (value.absent() || (!BucketRecord.holdsManifest(key) && !isLoser)) {
-            return Optional.empty();
+            return List.of();
         }
         RegisterValue version =
                 isLoser ? ConflictRecord.fromBytes(value.payload()).loser() : value;
         RegisterKey file = isLoser ? ConflictRecord.fileOf(key.key()) : key;
-        return Manifest.ifChunked(version).map(manifest -> new ChunkedVersion(file, version.id(), manifest, isLoser));
+        return History.of(version).items().stream()
+                .filter(item -> item.manifest().hasChunks())
+                .map(item -> new ChunkedVersion(file, item.id(), item.manifest(), isLoser))
+                .toList();
+    }
+
+    /** Those that the first value names and the second does not. They were removed, or have moved into a page. */
+    static List<ChunkedVersion> missingIn(RegisterKey key, RegisterValue before, RegisterValue after) {
+        List<ChunkedVersion> old = in(key, before);
+        Set<Pin> kept = old.isEmpty()
+                ? Set.of()
+                : in(key, after).stream().map(ChunkedVersion::pin).collect(Collectors.toSet());
+        return old.stream().filter(version -> !kept.contains(version.pin())).toList();
     }
 
     Pin pin() {

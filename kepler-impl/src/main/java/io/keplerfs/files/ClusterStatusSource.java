@@ -7,6 +7,7 @@ import io.keplerfs.Member;
 import io.keplerfs.Subscription;
 import io.keplerfs.values.NodeId;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Tells what this node knows about the members of its cluster. Implemented where the membership is known. Thread-safe. */
@@ -15,6 +16,9 @@ public interface ClusterStatusSource {
 
     /** The members of these owner sets in their order, without duplicates. */
     CompletableFuture<List<Member>> members(List<List<NodeId>> ownerSets);
+
+    /** The members that are alive or suspect, also those that are in no view. */
+    Set<NodeId> peers();
 
     Subscription onEvent(KeplerListener listener);
 

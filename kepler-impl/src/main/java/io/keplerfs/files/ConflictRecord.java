@@ -79,6 +79,6 @@ record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser
 
     Conflict describe(RegisterKey file) {
         Optional<VersionId> won = Optional.of(winner).filter(id -> !id.equals(VersionId.NONE));
-        return new Conflict(manifest().info(file, loser.id()), won, Instant.ofEpochMilli(detectedMillis));
+        return new Conflict(manifest().info(file, loser.id(), false), won, Instant.ofEpochMilli(detectedMillis));
     }
 }

@@ -8,10 +8,12 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads the current version of a register. Thread-safe. */
-record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, SeenVersions seen) {
+record CurrentVersionReader(
+        NodeContext node, ManifestCatchUp manifestCatchUp, SeenVersions seen, HistoryReader history) {
 
     CompletableFuture<RegisterValue> read(RegisterKey key, Consistency consistency, Duration timeout) {
         return consistency == Consistency.LOCAL ? local(key) : newest(key, timeout);
@@ -35,15 +37,27 @@ record CurrentVersionReader(NodeContext node, ManifestCatchUp manifestCatchUp, S
      * Fails with {@link UnavailableException} if a version was replaced or deleted. Its chunks are deleted a while later, and a
      * node that has missed the change may still show it.
      */
-    CompletableFuture<?> requireCurrent(RegisterKey key, VersionId version, Duration timeout) {
+    CompletableFuture<?> requireKept(RegisterKey key, VersionId version, Duration timeout) {
         return node.read(tables -> FastWrites.find(tables, key, version).isPresent())
                 .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
-                .thenCompose(current -> current.id().equals(version)
-                        ? CompletableFuture.completedFuture(current)
+                .thenCompose(current -> find(key, current, Optional.of(version)))
+                .thenCompose(kept -> kept.isPresent()
+                        ? CompletableFuture.completedFuture(kept)
                         : CompletableFuture.failedFuture(new UnavailableException("version " + version + " of "
                                 + ManifestCommitter.name(key)
                                 + " was replaced or deleted, and its content is gone. Open the file again with"
                                 + " consistency quorum")));
+    }
+
+    /**
+     * Finds a version with content in the value of a file's register.
+     *
+     * @param name empty for the current version
+     */
+    CompletableFuture<Optional<StoredVersion>> find(RegisterKey key, RegisterValue value, Optional<VersionId> name) {
+        return name.map(id -> history.find(key, History.of(value), id)
+                        .thenApply(found -> found.filter(version -> !version.isMarker())))
+                .orElseGet(() -> CompletableFuture.completedFuture(StoredVersion.current(value)));
     }
 
     /** The newest version that this node has, as an owner or as a pending write. */

@@ -16,6 +16,7 @@ import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -57,8 +58,8 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, byte[] content, PutOptions options) {
-        // A progress function may block, so it runs on a worker, as a stream does.
-        if (options.progress() != ProgressListener.NONE) {
+        // A function of the application runs on a worker, as a stream does.
+        if (options.progress() != ProgressListener.NONE || options.notesAtEnd().isPresent()) {
             return putAsync(key, new ByteArrayInputStream(content), withTotal(options, content.length));
         }
         if (content.length > node.limits().inlineLimitBytes()) {
@@ -119,7 +120,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     private void check(String key, PutOptions options) throws InvalidRequestException {
         NameRules.checkFile(name, key);
-        NameRules.checkMetadata(options.contentType(), options.metadata());
+        NameRules.checkDescription(options);
         refuseFastConditions(options.durability(), WriteCondition.of(options));
     }
 
@@ -135,7 +136,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
         return async.read(() -> watched("get", key, () -> {
             NameRules.checkFile(name, key);
-            return new FileGet(node, services, async, options).run(name, key);
+            return new FileGet(node, services, async, options).run(name, key, Optional.empty());
         }));
     }
 
@@ -156,6 +157,11 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
             NameRules.checkBucket(name);
             return services.changes.page(name, cursor);
         });
+    }
+
+    @Override
+    public Versions versions() {
+        return new EmbeddedVersions(name, node, services, async.ordinary());
     }
 
     @Override

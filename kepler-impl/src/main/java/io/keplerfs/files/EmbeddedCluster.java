@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
-import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -13,7 +13,6 @@ import io.keplerfs.KeplerListener;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Member;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
@@ -25,25 +24,18 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.loop.Futures;
-import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ListResult;
-import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.ChunkExplainer;
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.repair.VersionChunks;
 import io.keplerfs.replication.UploadRetention;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
-import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Serves the cluster to the process that runs this node. Thread-safe. */
 public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiting.Direct<EmbeddedCluster> {
@@ -71,7 +63,11 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
      */
     public EmbeddedCluster(
             NodeContext node, HybridClock clock, ReplacedVersionCleanup cleanup, Admin admin, Executor callbacks) {
-        this(node, new FileServices(node, clock, admin.status::emit), admin, new AsyncCalls(node.calls(), callbacks));
+        this(
+                node,
+                new FileServices(node, clock, admin.status::emit, admin.status::peers),
+                admin,
+                new AsyncCalls(node.calls(), callbacks));
         cleanup.start(node, services);
     }
 
@@ -94,7 +90,8 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     /** Tells the collector which uploads are still needed. */
     public UploadNeedCheck uploadNeedCheck() {
-        return new RegisterUploadNeedCheck(node, services.buckets, services.conflicts, services.uploads);
+        return new RegisterUploadNeedCheck(
+                node, services.buckets, services.conflicts, services.uploads, services.historyReader);
     }
 
     /** Tells which references stay on this node even if other nodes have them released. */
@@ -122,20 +119,29 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<Bucket> createBucketAsync(String name) {
-        return calls.write(node.newId(), version -> {
+        return calls.write(
+                node.newId(),
+                write -> services.bucketChanges
+                        .create(name, BucketSettings.DEFAULTS, write)
+                        .thenApply(created -> bucket(name)));
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
+        return calls.write(node.newId(), write -> services.bucketChanges.create(name, settings, write));
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
+        return calls.read(() -> {
             NameRules.checkBucket(name);
-            byte[] record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS).toBytes();
-            ChangeFunction create =
-                    current -> current.absent() ? new ChangeFunction.Write(record, false) : new ChangeFunction.Keep();
-            return change(name, version, create).thenApply(done -> bucket(name));
+            return services.buckets.require(name, PutOptions.DEFAULT_TIMEOUT).thenApply(record -> record.info(name));
         });
     }
 
-    /** Changes the bucket's register, and caches its new value. */
-    private CompletableFuture<Void> change(String name, VersionId version, ChangeFunction change) {
-        return services.committer
-                .commit(BucketRecord.registerOf(name), version, change, PutOptions.DEFAULT_TIMEOUT)
-                .thenAccept(done -> services.buckets.remember(name, done.value()));
+    @Override
+    public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
+        return calls.write(node.newId(), write -> services.bucketChanges.replaceSettings(seen, settings, write));
     }
 
     @Override
@@ -146,8 +152,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     }
 
     private static BucketInfo bucketInfo(ListResult.Entry entry) {
-        BucketRecord record = BucketRecord.fromBytes(entry.value().payload());
-        return new BucketInfo(entry.key(), Instant.ofEpochMilli(record.createdMillis()));
+        return BucketRecord.fromBytes(entry.value().payload()).info(entry.key());
     }
 
     @Override
@@ -155,39 +160,12 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return calls.write(node.newId(), version -> {
             NameRules.checkBucket(name);
             NotFoundException withoutAdvice = new NotFoundException("there is no bucket '" + name + "'");
-            return removeIfEmpty(name, version)
+            return services.bucketChanges
+                    .delete(name, version)
+                    .thenCompose(deleted ->
+                            new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")))
                     .exceptionallyCompose(Futures.translate(NotFoundException.class, missing -> withoutAdvice));
         });
-    }
-
-    private CompletableFuture<Void> removeIfEmpty(String name, VersionId version) {
-        return services.lister
-                .list(name, ListOptions.prefix("").withPageSize(1))
-                .thenApply(page -> page.files().stream().map(FileInfo::key).findFirst())
-                .thenCompose(key -> key.isEmpty()
-                        ? node.read(tables -> undelivered(tables, name))
-                        : CompletableFuture.completedFuture(key))
-                .thenCompose(key -> key.isEmpty()
-                        ? removeEmpty(name, version)
-                        : failedFuture(new PreconditionFailedException("bucket '" + name
-                                + "' is not empty: it holds at least '" + key.get() + "'. Delete its files first")));
-    }
-
-    /** A file that was written fast on this node, and that its owners may not know yet. */
-    private static Optional<String> undelivered(Store.Snapshot tables, String bucket) {
-        return tables.pendingWrites(bucket).stream()
-                .filter(pending -> !RegisterValue.decode(pending.value()).absent())
-                .map(pending -> pending.key().key())
-                .findFirst();
-    }
-
-    private CompletableFuture<Void> removeEmpty(String name, VersionId version) {
-        // Another node may have deleted it a moment ago, and this one still has the bucket in its cache.
-        AtomicBoolean existed = new AtomicBoolean();
-        return change(name, version, ManifestCommitter.removal(existed))
-                .thenCompose(done -> !existed.get()
-                        ? failedFuture(BucketCatalog.missing(name))
-                        : new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")));
     }
 
     @Override

@@ -45,7 +45,7 @@ record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services,
         return calls.read(() -> requireBucket(options.timeout())
                 .thenCompose(found -> find.get())
                 .thenApply(record -> {
-                    FileInfo info = record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser);
+                    FileInfo info = record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
                     return new EmbeddedFileSnapshot(node, info, record.manifest(), options, calls, find::get);
                 }));
     }

@@ -3,12 +3,18 @@ package io.keplerfs.files;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
+import io.keplerfs.PartInfo;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.wire.WireReader;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -51,6 +57,40 @@ public record EmbeddedFileSnapshot(
         return readRest(reader, ByteBuffer.wrap(target))
                 .thenApply(read -> target)
                 .whenComplete((bytes, failure) -> reader.close());
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        return calls.ordinary().read(() -> segments().thenApply(this::partsOf));
+    }
+
+    /** Reads only the index chunks of a joined file. */
+    private CompletableFuture<List<Segment>> segments() {
+        List<Segment> found =
+                new ArrayList<>(manifest.content() instanceof Manifest.Joined joined ? joined.segments() : List.of());
+        List<Manifest.JoinedTree.Index> indexes =
+                manifest.content() instanceof Manifest.JoinedTree tree ? tree.indexes() : List.of();
+        return node.forEach(
+                        indexes,
+                        index -> node.readChunk(
+                                        index.chunk(), pin(), 0, index.chunk().sizeBytes(), true, options.timeout())
+                                .thenAccept(
+                                        bytes -> found.addAll(Segment.readAll(new WireReader(bytes.copyAndRelease())))))
+                .thenApply(read -> found);
+    }
+
+    private List<PartInfo> partsOf(List<Segment> segments) {
+        SortedMap<Integer, PartInfo> parts = new TreeMap<>();
+        for (Segment segment : segments) {
+            PartInfo begun = parts.get(segment.part());
+            long bytes =
+                    segment.chunks().stream().mapToLong(ChunkRef::sizeBytes).sum()
+                            + (begun == null ? 0 : begun.sizeBytes());
+            parts.put(
+                    segment.part(),
+                    new PartInfo(segment.part(), bytes, segment.tag(), Optional.empty(), info.modifiedAt()));
+        }
+        return parts.values().stream().filter(part -> !part.tag().isEmpty()).toList();
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */

@@ -134,6 +134,7 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
     private void check(PutOptions options) throws InvalidRequestException {
         name.check();
         FileJoiner.refuseFast(options);
+        NameRules.checkNotes(options.notes());
     }
 
     @Override

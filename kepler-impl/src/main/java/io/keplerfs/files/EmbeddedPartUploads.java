@@ -23,7 +23,7 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
     public CompletableFuture<PartUpload> beginAsync(String key, Optional<PartLayout> layout, PutOptions options) {
         return async.read(() -> {
             NameRules.checkFile(bucket, key);
-            NameRules.checkMetadata(options.contentType(), options.metadata());
+            NameRules.checkDescription(options);
             FileJoiner.refuseFast(options);
             return services.buckets
                     .require(bucket, options.timeout())

@@ -30,6 +30,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -366,6 +367,10 @@ final class FastWrites {
         ChangeFunction.Decision decision = attempt.former()
                 .map(rules -> rules.decide(written, current))
                 .orElseGet(() -> decide(written, attempt.since(), current));
+        History history = History.of(current);
+        if (decision instanceof ChangeFunction.Write && history.provesVersioning()) {
+            return addTo(history, written);
+        }
         return decision instanceof ChangeFunction.Write && !kept.contains(current.id()) && wouldLose(attempt, current)
                 ? new ChangeFunction.Refuse(MUST_BE_KEPT)
                 : decision;
@@ -383,6 +388,18 @@ final class FastWrites {
                     Manifest.tombstone(Manifest.tokenOf(current), Manifest.writtenOf(written)), true);
         }
         return new ChangeFunction.Write(written.payload(), false);
+    }
+
+    /** The bucket has begun to keep versions since this node took the write. So the write replaces none of them. */
+    private static ChangeFunction.Decision addTo(History history, RegisterValue written) {
+        Manifest manifest = written.absent()
+                ? Manifest.bare(
+                        written.id(), 0, OptionalLong.empty(), Manifest.writtenOf(written), new Manifest.Marker())
+                : Manifest.of(written);
+        History next = history.with(new StoredVersion(written.id(), true, manifest));
+        return history.find(written.id()).isPresent()
+                ? new ChangeFunction.Keep()
+                : new ChangeFunction.Write(HistoryFormat.toBytes(next, written.id()), false);
     }
 
     /** Whether the delivery would replace a version with content that its writer did not know. */

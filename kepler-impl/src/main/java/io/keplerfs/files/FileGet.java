@@ -1,28 +1,30 @@
 package io.keplerfs.files;
 
 import io.keplerfs.Consistency;
-import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** One get of a file, up to the snapshot from which the caller reads. */
 record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOptions options) {
-    private record Version(RegisterKey register, RegisterValue value) {}
 
     /**
      * The stages of a get, in order. A small file is complete after them. For each chunk of a larger one, {@link
      * FileRangeReader#next} runs when the caller needs its bytes.
+     *
+     * @param name empty for the current version
      */
-    CompletableFuture<FileSnapshot> run(String bucket, String key) {
+    CompletableFuture<FileSnapshot> run(String bucket, String key, Optional<VersionId> name) {
         return findBucket(bucket)
-                .thenCompose(record -> readVersion(record.registerOf(bucket, key)))
-                .thenCompose(this::requireFile)
-                .thenApply(this::openSnapshot);
+                .thenApply(record -> record.registerOf(bucket, key))
+                .thenCompose(register -> readVersion(register, name)
+                        .thenCompose(found -> requireFile(register, name, found))
+                        .thenApply(version -> openSnapshot(register, version)));
     }
 
     private CompletableFuture<BucketRecord> findBucket(String bucket) {
@@ -31,26 +33,24 @@ record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOpt
                 : services.buckets.require(bucket, options.timeout());
     }
 
-    private CompletableFuture<Version> readVersion(RegisterKey register) {
+    private CompletableFuture<Optional<StoredVersion>> readVersion(RegisterKey register, Optional<VersionId> name) {
         return services.versions
                 .read(register, options.consistency(), options.timeout())
-                .thenApply(value -> new Version(register, value));
+                .thenCompose(value -> services.versions.find(register, value, name));
     }
 
-    private CompletableFuture<Version> requireFile(Version found) {
-        if (found.value.absent()) {
-            return CompletableFuture.failedFuture(new NotFoundException(
-                    "there is no file '" + found.register.key() + "' in bucket '" + found.register.bucket() + "'"
-                            + (options.consistency() == Consistency.LOCAL ? " as far as this node knows" : "")));
-        }
-        return CompletableFuture.completedFuture(found);
+    private CompletableFuture<StoredVersion> requireFile(
+            RegisterKey register, Optional<VersionId> name, Optional<StoredVersion> found) {
+        return found.map(CompletableFuture::completedFuture)
+                .orElseGet(() -> CompletableFuture.failedFuture(new NotFoundException("there is no "
+                        + name.map(id -> "version " + id + " of the ").orElse("") + "file '" + register.key()
+                        + "' in bucket '" + register.bucket() + "'"
+                        + (options.consistency() == Consistency.LOCAL ? " as far as this node knows" : ""))));
     }
 
-    private FileSnapshot openSnapshot(Version found) {
-        Manifest manifest = Manifest.of(found.value);
+    private FileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
         Supplier<CompletableFuture<?>> recheck =
-                () -> services.versions.requireCurrent(found.register, found.value.id(), options.timeout());
-        FileInfo info = manifest.info(found.register, found.value.id());
-        return new EmbeddedFileSnapshot(node, info, manifest, options, async, recheck);
+                () -> services.versions.requireKept(register, version.id(), options.timeout());
+        return new EmbeddedFileSnapshot(node, version.info(register), version.manifest(), options, async, recheck);
     }
 }

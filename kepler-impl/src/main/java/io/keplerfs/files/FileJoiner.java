@@ -5,16 +5,17 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.FileWriter.CommitGate;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.WriteFateResult.Fate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -54,6 +56,11 @@ final class FileJoiner {
 
     /** @param options with a version id */
     CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
+        if (options.notesAtEnd().isPresent()) {
+            return completedFuture(options)
+                    .thenComposeAsync(FileWriter::withLastNotes, node.workers().hashing())
+                    .thenCompose(noted -> join(bucket, key, pieces, noted));
+        }
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), options.timeout()).thenCompose(source -> copy(bucket, key, source, options))
                 : write(bucket, key, options, join -> addAll(join, pieces, options.timeout()), CommitGate.OPEN);
@@ -65,12 +72,14 @@ final class FileJoiner {
     }
 
     private CompletableFuture<Manifest> addAll(Join join, List<Piece> pieces, Duration timeout) {
-        // All pieces of one file must be of one version.
+        // All pieces of one file that name no version must be of the same one.
         Map<RegisterKey, VersionId> seen = new HashMap<>();
         Function<Integer, CompletableFuture<?>> add =
                 at -> find(pieces.get(at), timeout).thenCompose(source -> {
-                    VersionId first = seen.computeIfAbsent(source.register(), unseen -> source.version());
-                    return first.equals(source.version())
+                    VersionId wanted = pieces.get(at).version().isPresent()
+                            ? source.version()
+                            : seen.computeIfAbsent(source.register(), unseen -> source.version());
+                    return wanted.equals(source.version())
                             ? join.add(at + 1, "", source)
                             : failedFuture(new UnavailableException(ManifestCommitter.name(source.register())
                                     + " was replaced during the join. Try again"));
@@ -80,9 +89,10 @@ final class FileJoiner {
     }
 
     private CompletableFuture<FileInfo> copy(String bucket, String key, StoredRange source, PutOptions given) {
-        PutOptions options = source.isWhole() ? inherit(source.manifest(), given) : given;
+        PutOptions options =
+                source.isWhole() && given.notes().equals(Notes.NONE) ? inherit(source.manifest(), given) : given;
         try {
-            NameRules.checkMetadata(options.contentType(), options.metadata());
+            NameRules.checkDescription(options);
         } catch (InvalidRequestException tooLong) {
             return failedFuture(tooLong);
         }
@@ -97,7 +107,8 @@ final class FileJoiner {
         PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                 ? given.withContentType(source.contentType())
                 : given;
-        return given.metadata().isEmpty() ? typed.withMetadata(source.metadata()) : typed;
+        return typed.withMetadata(given.metadata().isEmpty() ? source.metadata() : Map.of())
+                .withNotes(source.notes().withHold(Hold.NONE));
     }
 
     /** Writes the file that a join builds. */
@@ -116,7 +127,7 @@ final class FileJoiner {
     private CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
         return find(Piece.of(file), timeout)
                 .thenApply(stored -> stored.manifest()
-                        .info(stored.register(), file.version())
+                        .info(stored.register(), file.version(), file.versioned())
                         .withReceipt(file.receipt().orElse(null)))
                 .exceptionally(replaced -> file);
     }
@@ -134,10 +145,10 @@ final class FileJoiner {
             return node.registers()
                     .resolve(register, version, BallotWindow.ANY, options.timeout())
                     .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                    .thenCompose(resolved -> resolved.fate() == Fate.CURRENT
-                                    && !resolved.current().absent()
-                            ? completedFuture(Manifest.of(resolved.current()).info(register, version))
-                            : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown));
+                    .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
+                            .thenCompose(found -> found.isPresent()
+                                    ? completedFuture(found.get().info(register))
+                                    : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown)));
         });
     }
 
@@ -145,24 +156,25 @@ final class FileJoiner {
     CompletableFuture<StoredRange> find(Piece piece, Duration timeout) {
         return buckets.require(piece.bucket(), timeout).thenCompose(record -> {
             RegisterKey register = record.registerOf(piece.bucket(), piece.key());
-            return versions.newest(register, timeout).thenCompose(value -> range(piece, register, value));
+            return versions.newest(register, timeout)
+                    .thenCompose(value -> versions.find(register, value, piece.version()))
+                    .thenCompose(found -> range(piece, register, found));
         });
     }
 
-    private static CompletableFuture<StoredRange> range(Piece piece, RegisterKey register, RegisterValue value) {
+    private static CompletableFuture<StoredRange> range(
+            Piece piece, RegisterKey register, Optional<StoredVersion> found) {
         String name = "the source " + ManifestCommitter.name(register);
-        if (value.absent()) {
-            return failedFuture(new NotFoundException(name + " does not exist"));
-        } else if (!piece.version().orElse(value.id()).equals(value.id())) {
-            return failedFuture(new NotFoundException(name + " has version " + value.id() + ", not "
-                    + piece.version().orElseThrow()));
+        if (found.isEmpty()) {
+            return failedFuture(new NotFoundException(
+                    name + piece.version().map(id -> " has no version " + id).orElse(" does not exist")));
         }
-        Manifest manifest = Manifest.of(value);
+        Manifest manifest = found.get().manifest();
         long rest = manifest.sizeBytes() - piece.offset();
         long length = piece.length() == Piece.TO_END ? Math.max(0, rest) : piece.length();
         return length <= rest
                 ? completedFuture(
-                        new StoredRange(register, value.id(), manifest, piece.offset(), piece.offset() + length))
+                        new StoredRange(register, found.get().id(), manifest, piece.offset(), piece.offset() + length))
                 : failedFuture(new InvalidRequestException(name + " has " + manifest.sizeBytes()
                         + " bytes, too few for " + length + " bytes from offset " + piece.offset()));
     }

@@ -2,8 +2,11 @@ package io.keplerfs.files;
 
 import io.keplerfs.KeplerEvent;
 import io.keplerfs.register.HybridClock;
+import io.keplerfs.values.NodeId;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Makes the parts that all buckets of a node share. The description of the package tells how they work together. */
 final class FileServices {
@@ -19,6 +22,9 @@ final class FileServices {
     final ConflictStore conflicts;
     final FastWrites fastWrites;
     final RunningUploads uploads;
+    final HistoryReader historyReader;
+    final HistoryWriter historyWriter;
+    final BucketChanges bucketChanges;
     final FileWriter writer;
     final FileJoiner joiner;
     final Lister lister;
@@ -27,21 +33,24 @@ final class FileServices {
     final Parts parts;
     final FormerClusterFiles formerClusterFiles;
 
-    FileServices(NodeContext node, HybridClock clock, Consumer<KeplerEvent> events) {
+    FileServices(NodeContext node, HybridClock clock, Consumer<KeplerEvent> events, Supplier<Set<NodeId>> peers) {
         ManifestCatchUp catchUp = new ManifestCatchUp(node);
         SeenVersions seen = new SeenVersions();
-        versions = new CurrentVersionReader(node, catchUp, seen);
+        historyReader = new HistoryReader(node);
+        versions = new CurrentVersionReader(node, catchUp, seen, historyReader);
         buckets = new BucketCatalog(node, versions);
         committer = new ManifestCommitter(node, catchUp);
         conflicts = new ConflictStore(node, versions, committer, events);
         fastWrites = new FastWrites(node, clock, conflicts, seen);
         uploads = new RunningUploads(node, clock);
-        writer = new FileWriter(node, versions, buckets, uploads, committer, fastWrites);
+        historyWriter = new HistoryWriter(node, committer, historyReader, uploads);
+        writer = new FileWriter(node, versions, buckets, uploads, historyWriter, fastWrites);
         joiner = new FileJoiner(node, versions, buckets, writer);
-        lister = new Lister(node, buckets);
+        lister = new Lister(node, buckets, versions);
         changes = new ChangeFeed(node, buckets, lister);
         partUploads = new PartUploadRecords(node, versions, buckets, committer);
         parts = new Parts(node, partUploads, writer, joiner, lister);
         formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites);
+        bucketChanges = new BucketChanges(node, this, peers);
     }
 }

@@ -6,6 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
@@ -20,12 +22,13 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Puts and deletes files. Thread-safe. */
@@ -34,7 +37,7 @@ record FileWriter(
         CurrentVersionReader versions,
         BucketCatalog buckets,
         RunningUploads uploads,
-        ManifestCommitter committer,
+        HistoryWriter history,
         FastWrites fastWrites) {
     /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
     CompletableFuture<FileInfo> put(String bucket, String key, UploadSource source, PutOptions options) {
@@ -43,9 +46,23 @@ record FileWriter(
                 .thenCompose(first -> first.length > inlineLimit
                         ? new ChunkedPut(this, options, CommitGate.of(source))
                                 .run(bucket, key, upload -> upload.store(source))
-                        : version(options.version())
-                                .thenCompose(source::beginCommit)
-                                .thenCompose(version -> putInline(bucket, key, first, options, version)));
+                        : withLastNotes(options)
+                                .thenCompose(noted -> version(options.version())
+                                        .thenCompose(source::beginCommit)
+                                        .thenCompose(version -> putInline(bucket, key, first, noted, version))));
+    }
+
+    /** Asks for the notes that come at the end. That runs code of the application, so the loop never calls it. */
+    static CompletableFuture<PutOptions> withLastNotes(PutOptions options) {
+        try {
+            PutOptions noted = options.notesAtEnd()
+                    .map(source -> options.withNotes(source.get()))
+                    .orElse(options);
+            NameRules.checkNotes(noted.notes());
+            return completedFuture(noted);
+        } catch (InvalidRequestException | RuntimeException refused) {
+            return failedFuture(refused);
+        }
     }
 
     /** The last step before a commit, which can still stop it. */
@@ -68,10 +85,12 @@ record FileWriter(
             return completedFuture(null);
         }
         return versions.newest(register, options.timeout()).thenCompose(current -> {
-            Optional<String> violation = condition.violatedBy(current);
-            return violation.isEmpty()
-                    ? completedFuture(null)
-                    : failedFuture(ManifestCommitter.refusal(register, violation.get(), current));
+            try {
+                condition.check(register, current, StoredVersion.current(current));
+                return completedFuture(null);
+            } catch (KeplerException violated) {
+                return failedFuture(violated);
+            }
         });
     }
 
@@ -94,8 +113,9 @@ record FileWriter(
                     .write(register, version, options.isRetry(), write, tables -> {})
                     .thenApply(value -> fastInfo(register, manifest, value, Set.of()));
         }
-        return commitManifest(register, version, manifest, BallotWindow.ANY, options)
-                .thenApply(done -> manifest.info(register, version)
+        NewVersion put = edit(register, version, manifest, WriteCondition.of(options));
+        return commit(put, terms(options, BallotWindow.ANY))
+                .thenApply(done -> put.info()
                         .withReceipt(receipt(options, done, done.acked().size(), Set.of(), Set.of())));
     }
 
@@ -131,8 +151,18 @@ record FileWriter(
 
     CompletableFuture<BucketRecord> bucket(String bucket, PutOptions options) {
         return options.durability() == Durability.FAST
-                ? buckets.requireLocal(bucket, options.timeout())
+                ? bucketForFast(bucket, options.timeout())
                 : buckets.require(bucket, options.timeout());
+    }
+
+    private CompletableFuture<BucketRecord> bucketForFast(String bucket, Duration timeout) {
+        return buckets.requireLocal(bucket, timeout)
+                .thenCompose(record -> record.keepsVersions()
+                        ? failedFuture(
+                                new InvalidRequestException(
+                                        "bucket '" + bucket
+                                                + "' keeps versions, and a fast write cannot tell their order. Use durability quorum or all"))
+                        : completedFuture(record));
     }
 
     /** The caller's own version id, or a new one. */
@@ -140,18 +170,25 @@ record FileWriter(
         return chosen.map(CompletableFuture::completedFuture).orElseGet(node::newId);
     }
 
-    CompletableFuture<ChangeResult.Done> commitManifest(
-            RegisterKey register, VersionId version, Manifest manifest, BallotWindow ballots, PutOptions options) {
-        Terms terms = new Terms(options.isRetry(), options.durability(), ballots, options.timeout());
-        return commit(register, version, WriteCondition.of(options).put(manifest), terms);
+    NewVersion edit(RegisterKey register, VersionId version, Manifest manifest, WriteCondition condition) {
+        return new NewVersion(buckets, node.loop(), register, version, manifest, condition);
     }
 
-    /** A pending fast write of this node that the commit overwrites must not become a conflict. */
-    private CompletableFuture<ChangeResult.Done> commit(
-            RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
-        return committer
-                .commit(key, version, change, terms)
-                .thenCompose(done -> fastWrites.overwritten(key, done.value()).thenApply(noted -> done));
+    static Terms terms(PutOptions options, BallotWindow ballots) {
+        return new Terms(options.isRetry(), options.durability(), ballots, options.timeout());
+    }
+
+    /**
+     * Looks the bucket up again, because an upload can take hours. A pending fast write of this node that the commit overwrites must not
+     * become a conflict.
+     */
+    CompletableFuture<ChangeResult.Done> commit(NewVersion edit, Terms terms) {
+        return buckets.require(edit.key.bucket(), terms.timeout())
+                .thenCompose(record -> record.keepsVersions()
+                        ? history.commitInTurn(edit.key, edit.id, edit, terms)
+                        : history.commit(edit.key, edit.id, edit, terms))
+                .thenCompose(
+                        done -> fastWrites.overwritten(edit.key, done.value()).thenApply(noted -> done));
     }
 
     static Receipt receipt(
@@ -169,7 +206,7 @@ record FileWriter(
         node.views().ownersOf(register).sets().forEach(pending::addAll);
         List<NodeId> owners = List.copyOf(pending);
         pending.remove(node.rpc().self());
-        return manifest.info(register, value.id())
+        return manifest.info(register, value.id(), false)
                 .withReceipt(new Receipt(Durability.FAST, 1, owners, List.copyOf(pending)));
     }
 
@@ -178,18 +215,17 @@ record FileWriter(
         if (options.durability() == Durability.FAST) {
             return deleteFast(bucket, key, options, version);
         }
-        // If an earlier attempt has deleted the file, the change is not applied again.
-        AtomicBoolean existed = new AtomicBoolean(options.isRetry());
         Terms terms = new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
         return buckets.require(bucket, options.timeout()).thenCompose(record -> {
-            ChangeFunction delete = WriteCondition.of(options).delete(WriteTime.now(node.loop()), existed);
-            return commit(record.registerOf(bucket, key), version, delete, terms)
-                    .thenApply(done -> existed.get());
+            Manifest marker =
+                    Manifest.bare(version, 0, OptionalLong.empty(), WriteTime.now(node.loop()), new Manifest.Marker());
+            NewVersion delete = edit(record.registerOf(bucket, key), version, marker, WriteCondition.of(options));
+            return commit(delete, terms).thenApply(done -> delete.existed().orElse(options.isRetry()));
         });
     }
 
     private CompletableFuture<Boolean> deleteFast(String bucket, String key, DeleteOptions options, VersionId version) {
-        return buckets.requireLocal(bucket, options.timeout()).thenCompose(record -> {
+        return bucketForFast(bucket, options.timeout()).thenCompose(record -> {
             RegisterKey register = record.registerOf(bucket, key);
             return versions.local(register).thenCompose(current -> {
                 byte[] tombstone = Manifest.tombstone(

@@ -10,7 +10,6 @@ import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.StoredChunkPins;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.LentBuffer;
 import java.nio.ByteBuffer;
@@ -87,7 +86,7 @@ final class Join {
             return completedFuture(null);
         } else if (source.manifest().content() instanceof Manifest.Inline inline) {
             return source.bytesOf(inline)
-                    .thenCompose(bytes -> store(ByteBuffer.wrap(bytes)))
+                    .thenCompose(bytes -> upload.store(ByteBuffer.wrap(bytes)))
                     .thenCompose(chunk -> append(part, tag, List.of(chunk)));
         }
         ChunkOffsets offsets = offsets(source);
@@ -153,25 +152,14 @@ final class Join {
                                 node.readChunk(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
                         .thenApplyAsync(
                                 LentBuffer::copyAndRelease, node.workers().hashing())
-                        .thenCompose(this::store)
+                        .thenCompose(upload::store)
                         .whenComplete((stored, failure) -> buffers.release(turn)));
-    }
-
-    private CompletableFuture<ChunkRef> store(ByteBuffer bytes) {
-        return CompletableFuture.supplyAsync(
-                        () -> new ChunkRef(ChunkId.of(bytes), bytes.remaining()),
-                        node.workers().hashing())
-                .thenComposeAsync(
-                        chunk -> upload.send(completedFuture(chunk.id()), bytes)
-                                .thenCompose(write -> write.durable().thenRun(() -> upload.note(chunk, write)))
-                                .thenApply(noted -> chunk),
-                        node.loop()::execute);
     }
 
     /** A chunk that no node has is no damage if its version was deleted. */
     private <T> CompletableFuture<T> unlessGone(Origin origin, CompletableFuture<T> read) {
         return FileRangeReader.unlessGone(
-                read, () -> versions.requireCurrent(origin.register(), origin.version(), timeout));
+                read, () -> versions.requireKept(origin.register(), origin.version(), timeout));
     }
 
     private CompletableFuture<Void> append(int part, String tag, List<ChunkRef> chunks) {
@@ -190,7 +178,7 @@ final class Join {
             return failedFuture(new InvalidRequestException(
                     "a joined file has at most " + MOST_INDEXES * CHUNKS_PER_INDEX + " chunks"));
         }
-        return store(ByteBuffer.wrap(Segment.toBytes(segments))).thenAccept(index -> {
+        return upload.store(ByteBuffer.wrap(Segment.toBytes(segments))).thenAccept(index -> {
             long bytes = Segment.chunksOf(segments).stream()
                     .mapToLong(ChunkRef::sizeBytes)
                     .sum();

@@ -1,10 +1,14 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.keplerfs.Consistency;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.PutOptions;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Ballot;
@@ -17,15 +21,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
-record Lister(NodeContext node, BucketCatalog buckets) {
+record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader versions) {
     /** Entries fetched at a time if they come with their inline bytes. A thousand of them could be 16 MB. */
     static final int BATCH = 250;
+
+    /** Folders of which a key is read at a time. */
+    private static final int FOLDERS_TOGETHER = 16;
 
     /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
     <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {
@@ -45,23 +55,80 @@ record Lister(NodeContext node, BucketCatalog buckets) {
     private CompletableFuture<ListPage> fill(
             String bucket, BucketRecord record, ListOptions options, ListingPageBuilder page, String after) {
         Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
-        int limit = options.pageSize() + 1;
-        CompletableFuture<ListResult> listed = options.consistency() == Consistency.LOCAL
-                ? node.read(tables -> local(tables, bucket, record, fold, after, limit))
-                : node.list(bucket, record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);
-        return listed.thenCompose(found -> {
-            for (ListResult.Entry entry : found.entries()) {
-                page.add(entry.key(), () -> Manifest.listed(new RegisterKey(bucket, 0, entry.key()), entry.value()));
-            }
-            return page.isFull() || !found.more()
-                    ? CompletableFuture.completedFuture(page.page())
-                    : fill(
-                            bucket,
-                            record,
-                            options,
-                            page,
-                            page.resumeAfter(found.next().orElseThrow()));
-        });
+        return entries(bucket, record, options.consistency(), fold, after, options.pageSize() + 1)
+                .thenCompose(found -> {
+                    CompletableFuture<Set<String>> deleted = record.keepsVersions()
+                            ? deletedFolders(bucket, record, options.consistency(), fold, found)
+                            : completedFuture(Set.of());
+                    return deleted.thenCompose(hidden -> {
+                        for (ListResult.Entry entry : found.entries()) {
+                            if (fold.of(entry.key()).isPresent()
+                                    ? !hidden.contains(entry.key())
+                                    : !isMarker(entry.value())) {
+                                page.add(
+                                        entry.key(),
+                                        () -> HistoryFormat.listed(entry.value())
+                                                .newest()
+                                                .info(new RegisterKey(bucket, 0, entry.key())));
+                            }
+                        }
+                        return page.isFull() || !found.more()
+                                ? completedFuture(page.page())
+                                : fill(
+                                        bucket,
+                                        record,
+                                        options,
+                                        page,
+                                        page.resumeAfter(found.next().orElseThrow()));
+                    });
+                });
+    }
+
+    private CompletableFuture<ListResult> entries(
+            String bucket, BucketRecord record, Consistency consistency, Fold fold, String after, int limit) {
+        // A page of one file must not pass a long row of markers one by one.
+        int most = record.keepsVersions() ? Math.max(limit, BATCH) : limit;
+        return consistency == Consistency.LOCAL
+                ? node.read(tables -> local(tables, bucket, record, fold, after, most))
+                : node.list(bucket, record.shards(), fold, after, most, false, PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    private static boolean isMarker(RegisterValue listed) {
+        return HistoryFormat.listed(listed).newest().isMarker();
+    }
+
+    /** The entries whose folders hold nothing but markers. Mostly the key that stands for a folder proves the opposite. */
+    private CompletableFuture<Set<String>> deletedFolders(
+            String bucket, BucketRecord record, Consistency consistency, Fold fold, ListResult found) {
+        Set<String> deleted = ConcurrentHashMap.newKeySet();
+        List<String> keys = found.entries().stream()
+                .map(ListResult.Entry::key)
+                .filter(key -> fold.of(key).isPresent())
+                .toList();
+        Function<String, CompletableFuture<?>> check = key -> versions.read(
+                        record.registerOf(bucket, key), consistency, PutOptions.DEFAULT_TIMEOUT)
+                .thenCompose(value -> StoredVersion.current(value).isPresent()
+                        ? completedFuture(true)
+                        : hasFile(bucket, record, consistency, fold.of(key).orElseThrow(), ""))
+                .thenApply(shown -> shown || deleted.add(key));
+        return node.forEach(Lists.partition(keys, FOLDERS_TOGETHER), some -> Futures.all(some, check))
+                .thenApply(checked -> deleted);
+    }
+
+    private CompletableFuture<Boolean> hasFile(
+            String bucket, BucketRecord record, Consistency consistency, String folder, String after) {
+        return entries(bucket, record, consistency, new Fold(folder, ""), after, BATCH)
+                .thenCompose(found -> {
+                    boolean any = found.entries().stream().anyMatch(entry -> !isMarker(entry.value()));
+                    return any || !found.more()
+                            ? completedFuture(any)
+                            : hasFile(
+                                    bucket,
+                                    record,
+                                    consistency,
+                                    folder,
+                                    found.next().orElseThrow());
+                });
     }
 
     /** Lists what this node has: its own copies and its pending writes. */

@@ -82,8 +82,15 @@ final class ListingPageBuilder {
     }
 
     static int weight(FileInfo file) {
-        int weight = file.key().length();
-        for (Map.Entry<String, String> pair : file.metadata().entrySet()) {
+        return file.key().length()
+                + weight(file.metadata())
+                + file.notes().tag().length()
+                + weight(file.notes().pairs());
+    }
+
+    private static int weight(Map<String, String> pairs) {
+        int weight = 0;
+        for (Map.Entry<String, String> pair : pairs.entrySet()) {
             weight += ENTRY_WEIGHT + pair.getKey().length() + pair.getValue().length();
         }
         return weight;

@@ -3,10 +3,10 @@ package io.keplerfs.files;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.Summary;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
@@ -29,17 +29,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One version of one file, as its register stores it.
+ * Describes the content of one version of one file. {@link HistoryFormat} says where its two parts are in the register.
  *
  * <pre>
- * mark and length of the {@link Summary}, which ends before the content. Earlier releases wrote none
- * u8 format = 2
- * uuid upload           its references keep the chunks alive
- * long size
- * bool fenced, [ long token ]
- * long date, long cluster time, bool fast     see {@link WriteTime}
- * text content type
- * list of (text name, text value), by name
+ * summary:  uuid upload           its references keep the chunks alive
+ *           long size
+ *           bool fenced, [ long token ]
+ *           long date, long cluster time, bool fast     see {@link WriteTime}
+ *           text content type
+ *           list of (text name, text value), by name
  * u8 content: 0 inline   bytes (of earlier releases)
  *             1 chunks   uint chunk size, bytes ids (32 each)
  *             2 tree     uint chunk size, uint ids per index chunk, bytes ids of index chunks (32 each)
@@ -58,6 +56,7 @@ import java.util.function.Function;
  * @param written when a node took the write
  * @param contentType as given by the writer
  * @param metadata name-value pairs of the writer
+ * @param notes what the writer may change later
  * @param content the bytes, or where they are
  */
 record Manifest(
@@ -67,8 +66,9 @@ record Manifest(
         WriteTime written,
         String contentType,
         Map<String, String> metadata,
+        Notes notes,
         Content content) {
-    private static final int FORMAT = 2;
+    static final int FORMAT = 2;
     private static final int FORMAT_WITH_STAMP = 1;
     private static final int INLINE = 0;
     private static final int CHUNKS = 1;
@@ -80,6 +80,9 @@ record Manifest(
 
     /** The bytes, or where they are. */
     sealed interface Content {}
+
+    /** Stands for a delete, in a bucket that keeps versions. */
+    record Marker() implements Content {}
 
     /** A small file. The node that takes the put hashes it. Files of earlier releases have no hash. */
     record Inline(byte[] unchecked, Optional<ChunkId> hash) implements Content {
@@ -149,12 +152,20 @@ record Manifest(
         }
     }
 
+    /** The payload of a register that has only this version, under the id of its write. */
     byte[] toBytes() {
-        WireWriter summary = new WireWriter().u8(FORMAT).version(upload).int64(sizeBytes);
-        writeToken(summary, fencingToken);
-        written.writeTo(summary);
-        summary.text(contentType);
-        WireWriter out = Summary.begin(summary.pairs(metadata));
+        return HistoryFormat.toBytes(
+                new History(List.of(new StoredVersion(VersionId.NONE, false, this))), VersionId.NONE);
+    }
+
+    WireWriter writeSummary(WireWriter out) {
+        writeToken(out.version(upload).int64(sizeBytes), fencingToken);
+        written.writeTo(out);
+        return out.text(contentType).pairs(metadata);
+    }
+
+    /** Writes nothing for a marker. */
+    WireWriter writeContent(WireWriter out) {
         if (content instanceof Inline inline) {
             out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
             inline.hash().ifPresent(out::chunk);
@@ -168,7 +179,7 @@ record Manifest(
         } else if (content instanceof JoinedTree tree) {
             out.u8(JOINED_TREE).list(tree.indexes(), (to, index) -> index.writeTo(to));
         }
-        return out.toBytes();
+        return out;
     }
 
     /** The manifest of a put. */
@@ -177,12 +188,25 @@ record Manifest(
                 ? WriteTime.fast(loop, options.version(), options.isRetry())
                 : WriteTime.now(loop);
         return new Manifest(
-                upload, sizeBytes, options.fencingToken(), written, options.contentType(), options.metadata(), content);
+                upload,
+                sizeBytes,
+                options.fencingToken(),
+                written,
+                options.contentType(),
+                options.metadata(),
+                options.notes(),
+                content);
+    }
+
+    /** A manifest with nothing that a writer gives. */
+    static Manifest bare(VersionId upload, long sizeBytes, OptionalLong token, WriteTime written, Content content) {
+        return new Manifest(
+                upload, sizeBytes, token, written, FileInfo.DEFAULT_CONTENT_TYPE, Map.of(), Notes.NONE, content);
     }
 
     /** Whether the content is in chunks, which references keep alive. */
     boolean hasChunks() {
-        return !(content instanceof Inline);
+        return !(content instanceof Inline) && !(content instanceof Marker);
     }
 
     /** The manifest of a value that is a file in chunks. */
@@ -190,54 +214,40 @@ record Manifest(
         return value.absent() ? Optional.empty() : Optional.of(of(value)).filter(Manifest::hasChunks);
     }
 
-    /** Whether the value is a file, and this upload stored its chunks. */
+    /** Whether the value itself names this upload. {@link HistoryReader#needs} also looks into its pages. */
     static boolean isOf(RegisterValue value, VersionId upload) {
-        return !value.absent() && of(value).upload().equals(upload);
+        return History.of(value).items().stream()
+                .anyMatch(item -> item.manifest().upload().equals(upload));
     }
 
     /** The same version as a fast write, of which another upload must store the chunks. */
     Manifest takenOver() {
         VersionId stored = hasChunks() ? new VersionId(new UUID(0, 0)) : upload;
-        return new Manifest(stored, sizeBytes, fencingToken, written.takenOver(), contentType, metadata, content);
+        return new Manifest(
+                stored, sizeBytes, fencingToken, written.takenOver(), contentType, metadata, notes, content);
     }
 
     /** The same content, stored by another upload. */
     Manifest withUpload(VersionId other) {
-        return new Manifest(other, sizeBytes, fencingToken, written, contentType, metadata, content);
+        return new Manifest(other, sizeBytes, fencingToken, written, contentType, metadata, notes, content);
     }
 
-    /** Reads the manifest of a value that is no tombstone. */
+    /** Reads the newest manifest of a value that is no tombstone. */
     static Manifest of(RegisterValue value) {
-        WireReader in = Summary.read(value.payload());
-        Manifest manifest = read(in, value, Manifest::readContent);
-        in.end();
-        return manifest;
-    }
-
-    /** Describes a file from its entry in a listing, which has no content. */
-    static FileInfo listed(RegisterKey key, RegisterValue value) {
-        return summaryOf(value).info(key, value.id());
+        return HistoryFormat.newest(value).manifest();
     }
 
     private static Manifest summaryOf(RegisterValue value) {
-        return read(Summary.read(value.payload()), value, rest -> UNREAD);
+        return HistoryFormat.listed(value).newest().manifest();
     }
 
-    private static Manifest read(WireReader in, RegisterValue value, Function<WireReader, Content> content) {
-        int format = in.u8();
-        if (format != FORMAT && format != FORMAT_WITH_STAMP) {
-            throw new MalformedMessageException("manifest format " + format + ", this version reads up to " + FORMAT);
-        }
-        VersionId upload = in.version();
-        long size = in.int64();
-        OptionalLong token = readToken(in);
-        WriteTime written = readTime(in, format, value);
-        String contentType = in.text();
-        Map<String, String> metadata = in.pairs();
-        return new Manifest(upload, size, token, written, contentType, metadata, content.apply(in));
+    /** Reads a manifest without notes and content. */
+    static Manifest readSummary(WireReader in, Function<WireReader, WriteTime> time) {
+        return new Manifest(
+                in.version(), in.int64(), readToken(in), time.apply(in), in.text(), in.pairs(), Notes.NONE, UNREAD);
     }
 
-    private static Content readContent(WireReader in) {
+    static Content readContent(WireReader in) {
         int kind = in.u8();
         return switch (kind) {
             case INLINE -> new Inline(in.bytes(), Optional.empty());
@@ -261,12 +271,20 @@ record Manifest(
     }
 
     Manifest withMetadata(Map<String, String> pairs) {
-        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, pairs, content);
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, pairs, notes, content);
+    }
+
+    Manifest withNotes(Notes other) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, other, content);
+    }
+
+    Manifest withContent(Content other) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, notes, other);
     }
 
     /** The same manifest with another fencing token. */
     Manifest withToken(OptionalLong token) {
-        return new Manifest(upload, sizeBytes, token, written, contentType, metadata, content);
+        return new Manifest(upload, sizeBytes, token, written, contentType, metadata, notes, content);
     }
 
     static byte[] tombstone(OptionalLong token, WriteTime written) {
@@ -307,7 +325,7 @@ record Manifest(
         return value.fence() > own.orElse(0) ? OptionalLong.of(value.fence()) : own;
     }
 
-    private static WriteTime readTime(WireReader in, int format, RegisterValue value) {
+    static WriteTime readTime(WireReader in, int format, RegisterValue value) {
         return format == FORMAT ? WriteTime.read(in) : WriteTime.readStamp(in, value);
     }
 
@@ -337,8 +355,18 @@ record Manifest(
         return in.bool() ? OptionalLong.of(in.int64()) : OptionalLong.empty();
     }
 
-    FileInfo info(RegisterKey key, VersionId version) {
+    FileInfo info(RegisterKey key, VersionId version, boolean versioned) {
         Instant date = Instant.ofEpochMilli(written.dateMillis());
-        return new FileInfo(key.bucket(), key.key(), sizeBytes, version, contentType, metadata, date, Optional.empty());
+        return new FileInfo(
+                key.bucket(),
+                key.key(),
+                sizeBytes,
+                version,
+                contentType,
+                metadata,
+                date,
+                Optional.empty(),
+                notes,
+                versioned);
     }
 }

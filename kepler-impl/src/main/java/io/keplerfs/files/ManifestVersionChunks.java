@@ -22,7 +22,7 @@ record ManifestVersionChunks(NodeContext node) implements VersionChunks {
         RegisterKey key = row.key();
         try {
             RegisterValue value = RegisterValue.decode(row.value());
-            return ChunkedVersion.in(key, value).map(version -> {
+            return ChunkedVersion.in(key, value).stream().findFirst().map(version -> {
                 ChunkOffsets offsets = new ChunkOffsets(node, version.manifest(), version.pin(), GetOptions.defaults());
                 return new Version(
                         version.pin(),
@@ -40,8 +40,8 @@ record ManifestVersionChunks(NodeContext node) implements VersionChunks {
 
     private CompletableFuture<Boolean> isCurrent(RegisterKey key, Pin pin) {
         return node.readRegister(key)
-                .thenApply(found -> ChunkedVersion.in(key, found.value())
+                .thenApply(found -> ChunkedVersion.in(key, found.value()).stream()
                         .map(ChunkedVersion::pin)
-                        .equals(Optional.of(pin)));
+                        .anyMatch(pin::equals));
     }
 }

@@ -2,8 +2,12 @@ package io.keplerfs.files;
 
 import com.google.common.base.Utf8;
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.Notes;
 import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
 import io.keplerfs.wire.BucketNames;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +69,42 @@ final class NameRules {
         if (bytes > MOST_METADATA_BYTES) {
             throw new InvalidRequestException(
                     "content type and metadata have " + bytes + " bytes, allowed are " + MOST_METADATA_BYTES);
+        }
+    }
+
+    /** Checks all that the options store with a file, except notes that come at the end. */
+    static void checkDescription(PutOptions options) throws InvalidRequestException {
+        checkMetadata(options.contentType(), options.metadata());
+        checkNotes(options.notes());
+    }
+
+    static void checkNotes(Notes notes) throws InvalidRequestException {
+        if (notes.tag().length() > Notes.MAX_TAG_LENGTH) {
+            throw new InvalidRequestException(
+                    "the tag has " + notes.tag().length() + " characters, allowed are " + Notes.MAX_TAG_LENGTH);
+        }
+        checkNotes(notes.pairs(), utf8Length("tag", notes.tag()), Notes.MAX_BYTES);
+    }
+
+    static void checkSettings(BucketSettings before, BucketSettings next) throws InvalidRequestException {
+        if (next.versioning() == Versioning.OFF && before.versioning() != Versioning.OFF) {
+            throw new InvalidRequestException("versioning cannot be turned off again. Suspend it instead");
+        } else if (before.holds() && !next.holds()) {
+            throw new InvalidRequestException("holds cannot be turned off again");
+        } else if (next.holds() && next.versioning() != Versioning.ON) {
+            throw new InvalidRequestException("a bucket with holds needs versioning on");
+        }
+        checkNotes(next.notes(), 0, BucketSettings.MAX_NOTES_BYTES);
+    }
+
+    /** Each pair counts for the two bytes of its lengths too. */
+    private static void checkNotes(Map<String, String> pairs, int otherBytes, int most) throws InvalidRequestException {
+        long bytes = otherBytes;
+        for (Map.Entry<String, String> pair : pairs.entrySet()) {
+            bytes += 2L + utf8Length("name of a note", pair.getKey()) + utf8Length("note", pair.getValue());
+        }
+        if (bytes > most) {
+            throw new InvalidRequestException("the notes have " + bytes + " bytes, allowed are " + most);
         }
     }
 

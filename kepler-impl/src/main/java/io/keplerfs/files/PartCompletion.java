@@ -4,9 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.collect.Comparators;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
@@ -144,12 +146,14 @@ final class PartCompletion {
                 .orElse(open.condition())
                 .addTo(Parts.plain(given))
                 .withContentType(open.contentType())
-                .withMetadata(open.metadata());
+                .withMetadata(open.metadata())
+                .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
+        PutOptions noted = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
         return open.attempt()
                 .filter(earlier -> earlier.choice().equals(choice))
-                .map(earlier -> options.retryOf(earlier.version()))
-                .orElseGet(() -> given.isRetry() ? options.retryOf(own) : options.withVersion(own));
+                .map(earlier -> noted.retryOf(earlier.version()))
+                .orElseGet(() -> given.isRetry() ? noted.retryOf(own) : noted.withVersion(own));
     }
 
     /** Compares the tags again, because a part may have been replaced or deleted since the check. */
@@ -169,7 +173,9 @@ final class PartCompletion {
             PartUploadRecord open, VersionId version, String choice, Manifest manifest) {
         return services.uploads.nextId().thenCompose(fence -> {
             long date = manifest.written().dateMillis();
-            Attempt attempt = new Attempt(version, fence, choice, manifest.sizeBytes(), date, Optional.empty());
+            boolean versioned = services.buckets.known(name.bucket()).settings().versioning() == Versioning.ON;
+            Attempt attempt = new Attempt(
+                    version, fence, choice, manifest.sizeBytes(), date, Optional.empty(), versioned, manifest.notes());
             return records.become(name, open, State.COMPLETING, Optional.of(attempt), timeout)
                     .thenApply(mine -> {
                         claimed = open.become(State.COMPLETING, Optional.of(attempt), node.nowMillis());

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.Receipt;
@@ -19,8 +20,10 @@ import java.util.Optional;
  *
  * <pre>
  * u8 format = 1 | u8 state: 0 open, 1 completing, 2 done | long active | long size, -1 for any | text type | pairs
- *     | bool, [ text if match ] | bool if absent | bool, [ long token ] | bool, [ attempt ]
+ *     | bool, [ text if match ] | bool if absent | bool, [ long token ] | bool, [ attempt ] | more
  * attempt   uuid version | uuid fence | text choice | long size | long date | bool, [ receipt ]
+ * more      long begun, ms since 1970 | bool expires | notes | bool if present | bool, [ text if tag ] | bool, [ text if not tag ]
+ *           | bool versioned, notes: of the attempt, if there is one. Earlier releases wrote none of this
  * receipt   text durability | uint copies | list of owner | list of pending owner
  * </pre>
  *
@@ -34,7 +37,10 @@ record PartUploadRecord(
         String contentType,
         Map<String, String> metadata,
         WriteCondition condition,
-        Optional<Attempt> attempt) {
+        Optional<Attempt> attempt,
+        long begunMillis,
+        boolean expires,
+        Notes notes) {
     private static final int FORMAT = 1;
 
     /** The index is the number in the record. */
@@ -52,10 +58,24 @@ record PartUploadRecord(
             String choice,
             long sizeBytes,
             long dateMillis,
-            Optional<Receipt> receipt) {
+            Optional<Receipt> receipt,
+            boolean versioned,
+            Notes notes) {
         Attempt answered(FileInfo file) {
             return new Attempt(
-                    version, fence, choice, file.sizeBytes(), file.modifiedAt().toEpochMilli(), file.receipt());
+                    version,
+                    fence,
+                    choice,
+                    file.sizeBytes(),
+                    file.modifiedAt().toEpochMilli(),
+                    file.receipt(),
+                    file.versioned(),
+                    file.notes());
+        }
+
+        private Attempt readMore(WireReader in) {
+            return new Attempt(
+                    version, fence, choice, sizeBytes, dateMillis, receipt, in.bool(), HistoryFormat.readNotes(in));
         }
 
         private void writeTo(WireWriter out) {
@@ -69,7 +89,14 @@ record PartUploadRecord(
 
         private static Attempt read(WireReader in) {
             return new Attempt(
-                    in.version(), in.version(), in.text(), in.int64(), in.int64(), in.optional(Attempt::readReceipt));
+                    in.version(),
+                    in.version(),
+                    in.text(),
+                    in.int64(),
+                    in.int64(),
+                    in.optional(Attempt::readReceipt),
+                    false,
+                    Notes.NONE);
         }
 
         private static Receipt readReceipt(WireReader in) {
@@ -79,7 +106,8 @@ record PartUploadRecord(
     }
 
     PartUploadRecord become(State next, Optional<Attempt> last, long nowMillis) {
-        return new PartUploadRecord(next, nowMillis, layout, contentType, metadata, condition, last);
+        return new PartUploadRecord(
+                next, nowMillis, layout, contentType, metadata, condition, last, begunMillis, expires, notes);
     }
 
     /** The file of an upload that is done. */
@@ -87,7 +115,16 @@ record PartUploadRecord(
         Attempt done = attempt.orElseThrow();
         Instant date = Instant.ofEpochMilli(done.dateMillis);
         return new FileInfo(
-                name.bucket(), name.key(), done.sizeBytes, done.version, contentType, metadata, date, done.receipt);
+                name.bucket(),
+                name.key(),
+                done.sizeBytes,
+                done.version,
+                contentType,
+                metadata,
+                date,
+                done.receipt,
+                done.notes,
+                done.versioned);
     }
 
     byte[] toBytes() {
@@ -97,7 +134,11 @@ record PartUploadRecord(
                 .pairs(metadata);
         out.optional(condition.ifMatch(), WireWriter::text);
         Manifest.writeToken(out.bool(condition.onlyIfAbsent()), condition.token());
-        return out.optional(attempt, (to, last) -> last.writeTo(to)).toBytes();
+        out.optional(attempt, (to, last) -> last.writeTo(to));
+        HistoryFormat.writeNotes(out.int64(begunMillis).bool(expires), notes).bool(condition.onlyIfPresent());
+        out.optional(condition.ifTag(), WireWriter::text).optional(condition.ifNotTag(), WireWriter::text);
+        attempt.ifPresent(last -> HistoryFormat.writeNotes(out.bool(last.versioned), last.notes));
+        return out.toBytes();
     }
 
     /** Empty if the register holds no upload. */
@@ -106,13 +147,47 @@ record PartUploadRecord(
             return Optional.empty();
         }
         WireReader in = new WireReader(value.payload()).format("upload record", FORMAT);
-        return Optional.of(new PartUploadRecord(
+        PartUploadRecord first = new PartUploadRecord(
                 STATES.get(in.u8()),
                 in.int64(),
                 Optional.of(in.int64()).filter(size -> size >= 0).map(PartLayout::new),
                 in.text(),
                 in.pairs(),
-                new WriteCondition(in.optional(WireReader::text), in.bool(), Manifest.readToken(in)),
-                in.optional(Attempt::read)));
+                new WriteCondition(
+                        in.optional(WireReader::text),
+                        in.bool(),
+                        Manifest.readToken(in),
+                        false,
+                        Optional.empty(),
+                        Optional.empty()),
+                in.optional(Attempt::read),
+                value.millis(),
+                true,
+                Notes.NONE);
+        return Optional.of(in.remaining() == 0 ? first : first.readMore(in));
+    }
+
+    private PartUploadRecord readMore(WireReader in) {
+        long begun = in.int64();
+        boolean ends = in.bool();
+        Notes given = HistoryFormat.readNotes(in);
+        WriteCondition whole = new WriteCondition(
+                condition.ifMatch(),
+                condition.onlyIfAbsent(),
+                condition.token(),
+                in.bool(),
+                in.optional(WireReader::text),
+                in.optional(WireReader::text));
+        return new PartUploadRecord(
+                state,
+                activeMillis,
+                layout,
+                contentType,
+                metadata,
+                whole,
+                attempt.map(last -> last.readMore(in)),
+                begun,
+                ends,
+                given);
     }
 }

@@ -57,7 +57,10 @@ record PartUploadRecords(
                 options.contentType(),
                 options.metadata(),
                 WriteCondition.of(options),
-                Optional.empty());
+                Optional.empty(),
+                node.loop().wallMillis(),
+                options.expires(),
+                options.notes());
         return write(name, ChangeFunction.overwriteWith(record.toBytes()), options.timeout())
                 .thenApply(written -> name);
     }
@@ -171,13 +174,26 @@ record PartUploadRecords(
     }
 
     PartUploadInfo info(PartUploadName name, PartUploadRecord record) {
-        Instant end = node.loop().dateOf(expiryMillis(record));
+        Optional<Instant> end =
+                Optional.of(node.loop().dateOf(expiryMillis(record))).filter(date -> expires(record));
         return new PartUploadInfo(
-                name.key(), name.id(), record.state(), record.layout(), record.contentType(), record.metadata(), end);
+                name.key(),
+                name.id(),
+                record.state(),
+                record.layout(),
+                record.contentType(),
+                record.metadata(),
+                end,
+                Instant.ofEpochMilli(record.begunMillis()),
+                record.notes());
     }
 
     boolean isExpired(PartUploadRecord record) {
-        return record.state() != State.COMPLETING && expiryMillis(record) <= node.nowMillis();
+        return record.state() != State.COMPLETING && expires(record) && expiryMillis(record) <= node.nowMillis();
+    }
+
+    private static boolean expires(PartUploadRecord record) {
+        return record.expires() || record.state() == State.DONE;
     }
 
     /** One hour more, because a part may have come that long after the time in the record. */

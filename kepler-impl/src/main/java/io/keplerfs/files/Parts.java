@@ -20,6 +20,7 @@ import io.keplerfs.loop.Futures;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,11 +38,14 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
 
     CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
         RegisterKey part = name.part(number);
-        Supplier<String> sha256 = source.startSha256();
+        boolean hasOwnTag =
+                given.notesAtEnd().isPresent() || !given.notes().tag().isEmpty();
+        Supplier<String> sha256 = hasOwnTag ? () -> "" : source.startSha256();
         ChunkedPut put = new ChunkedPut(writer, plain(given), CommitGate.of(source));
         return whileOpen(name, number, given.timeout(), record -> {
-            Function<Upload, CompletableFuture<Manifest>> store = upload ->
-                    upload.store(source).thenCompose(manifest -> tagged(record, number, manifest, sha256.get()));
+            Function<Upload, CompletableFuture<Manifest>> store = upload -> upload.store(source)
+                    .thenCompose(
+                            manifest -> tagOf(given, sha256).thenCompose(tag -> tagged(record, number, manifest, tag)));
             return put.run(part.bucket(), part.key(), store);
         });
     }
@@ -52,11 +56,20 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
 
     private CompletableFuture<FileInfo> join(RegisterKey part, PartUploadRecord record, Piece piece, PutOptions given) {
         return joiner.find(piece, given.timeout()).thenCompose(source -> {
-            String tag = shortHash(source.version() + " " + source.offset() + " " + source.end());
+            Supplier<String> range = () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
             Function<Join, CompletableFuture<Manifest>> copy = join -> join.copy(source)
-                    .thenCompose(manifest -> tagged(record, PartUploadName.numberOf(part), manifest, tag));
+                    .thenCompose(manifest -> tagOf(given, range)
+                            .thenCompose(tag -> tagged(record, PartUploadName.numberOf(part), manifest, tag)));
             return joiner.write(part.bucket(), part.key(), plain(given), copy, CommitGate.OPEN);
         });
+    }
+
+    private CompletableFuture<String> tagOf(PutOptions given, Supplier<String> otherwise) {
+        return completedFuture(given)
+                .thenComposeAsync(FileWriter::withLastNotes, node.workers().hashing())
+                .thenApply(noted -> noted.notes().tag().isEmpty()
+                        ? otherwise.get()
+                        : noted.notes().tag());
     }
 
     /** The options without anything that describes a file. */
@@ -85,7 +98,11 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
                 })
                 .thenCompose(file -> requireOpen(name, timeout)
                         .thenApply(still -> new PartInfo(
-                                number, file.sizeBytes(), file.metadata().getOrDefault(TAG, ""), file.receipt())));
+                                number,
+                                file.sizeBytes(),
+                                file.metadata().getOrDefault(TAG, ""),
+                                file.receipt(),
+                                file.modifiedAt())));
     }
 
     private CompletableFuture<PartUploadRecord> requireOpen(PartUploadName name, Duration timeout) {
@@ -112,7 +129,12 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
 
     static PartInfo info(StoredRange part) {
         String tag = part.manifest().metadata().getOrDefault(TAG, "");
-        return new PartInfo(PartUploadName.numberOf(part.register()), part.end(), tag, Optional.empty());
+        return new PartInfo(
+                PartUploadName.numberOf(part.register()),
+                part.end(),
+                tag,
+                Optional.empty(),
+                Instant.ofEpochMilli(part.manifest().written().dateMillis()));
     }
 
     /** Passes on one part after the other, by number. Only one page of their manifests is in memory. */

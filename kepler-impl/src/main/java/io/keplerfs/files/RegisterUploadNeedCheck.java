@@ -10,12 +10,14 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Decides by registers, conflicts and this node's unfinished work whether an upload is needed. Thread-safe. */
-record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, ConflictStore conflicts, RunningUploads uploads)
+record RegisterUploadNeedCheck(
+        NodeContext node, BucketCatalog buckets, ConflictStore conflicts, RunningUploads uploads, HistoryReader history)
         implements UploadNeedCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -44,14 +46,15 @@ record RegisterUploadNeedCheck(NodeContext node, BucketCatalog buckets, Conflict
     }
 
     private CompletableFuture<Boolean> uses(RegisterKey key, RegisterValue current, VersionId upload) {
-        return Manifest.isOf(current, upload) ? completedFuture(true) : conflicts.keepsUpload(key, upload);
+        return history.needs(key, current, upload, Optional.empty())
+                .thenCompose(needed -> needed ? completedFuture(true) : conflicts.keepsUpload(key, upload));
     }
 
     /** Most uploads are needed, and a read proves that without an fsync. */
     private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
         return node.readRegister(key)
-                .thenCompose(found ->
-                        Manifest.isOf(found.value(), upload) ? completedFuture(Verdict.NEEDED) : resolve(key, upload));
+                .thenCompose(found -> history.needs(key, found.value(), upload, Optional.empty()))
+                .thenCompose(needed -> needed ? completedFuture(Verdict.NEEDED) : resolve(key, upload));
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {

@@ -56,10 +56,11 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
     @Override
     public void replaced(Store.Transaction tables, RegisterKey key, RegisterValue before, RegisterValue after) {
         try {
-            ChunkedVersion.in(key, before)
-                    .flatMap(old -> task(old, after))
-                    .ifPresent(task ->
-                            tables.enqueue(task.delayedBy(FIRST_DELAY.plus(RANK_DELAY.multipliedBy(rank(key))))));
+            for (ChunkedVersion old : ChunkedVersion.missingIn(key, before, after)) {
+                task(old, after)
+                        .ifPresent(task ->
+                                tables.enqueue(task.delayedBy(FIRST_DELAY.plus(RANK_DELAY.multipliedBy(rank(key))))));
+            }
         } catch (MalformedMessageException unreadable) {
             // The accept must not fail because of this. A version that cannot be read keeps its chunks.
             log.warn("a replaced version of {} cannot be read, its chunks stay: {}", key, unreadable.getMessage());
@@ -120,9 +121,14 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
         }
 
         private CompletableFuture<Void> conclude(RegisterValue current, Set<NodeId> holders) {
-            if (Manifest.isOf(current, task.upload())) {
-                return node.chunkHandoff().references().confirm(task.upload(), holders);
-            }
+            return services.historyReader
+                    .needs(task.file(), current, task.upload(), Optional.of(task.version()))
+                    .thenCompose(needed -> needed
+                            ? node.chunkHandoff().references().confirm(task.upload(), holders)
+                            : release(holders));
+        }
+
+        private CompletableFuture<Void> release(Set<NodeId> holders) {
             // This must be asked last. A version is kept as a conflict before it is replaced. So a version that is not
             // kept now was not kept when the register was read.
             return services.conflicts

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.PutOptions;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.replication.ChunkRef;
@@ -25,7 +26,7 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
     public static SalvagedVersionReader of(RegisterKey key, byte[] encoded) {
         RegisterValue value = RegisterValue.decode(encoded);
         return new SalvagedVersionReader(
-                key, value, value.absent() ? Optional.empty() : Optional.of(Manifest.of(value)));
+                key, value, StoredVersion.current(value).map(StoredVersion::manifest));
     }
 
     /** Whether the register holds the record of a bucket. */
@@ -68,7 +69,7 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
     }
 
     public FileInfo info() {
-        return live().info(key, value.id());
+        return StoredVersion.newest(value).orElseThrow().info(key);
     }
 
     /** Options to write the file again with its type, metadata, version and fencing token. */
@@ -76,7 +77,8 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
         PutOptions options = PutOptions.ifAbsent()
                 .withContentType(live().contentType())
                 .withMetadata(live().metadata())
-                .retryOf(value.id());
+                .withNotes(live().notes().withHold(Hold.NONE))
+                .retryOf(info().version());
         OptionalLong token = Manifest.tokenOf(value);
         return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
     }

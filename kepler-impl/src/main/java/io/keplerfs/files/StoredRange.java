@@ -27,6 +27,6 @@ record StoredRange(RegisterKey register, VersionId version, Manifest manifest, l
 
     /** The bytes of a range of a small file. Fails if they are damaged. */
     CompletableFuture<byte[]> bytesOf(Manifest.Inline inline) {
-        return inline.read(manifest.info(register, version), (int) offset, (int) (end - offset));
+        return inline.read(manifest.info(register, version, false), (int) offset, (int) (end - offset));
     }
 }

@@ -62,6 +62,18 @@ final class Upload {
         return new StreamChunker(node, this, ChunkId::of).store(source);
     }
 
+    /** Stores one chunk. Completes when it is durable. Thread-safe. */
+    CompletableFuture<ChunkRef> store(ByteBuffer bytes) {
+        return CompletableFuture.supplyAsync(
+                        () -> new ChunkRef(ChunkId.of(bytes), bytes.remaining()),
+                        node.workers().hashing())
+                .thenComposeAsync(
+                        chunk -> send(completedFuture(chunk.id()), bytes)
+                                .thenCompose(write -> write.durable().thenRun(() -> note(chunk, write)))
+                                .thenApply(noted -> chunk),
+                        node.loop()::execute);
+    }
+
     /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
     CompletableFuture<ChunkWrite> send(CompletableFuture<ChunkId> id, ByteBuffer bytes) {
         CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> withOwnership(

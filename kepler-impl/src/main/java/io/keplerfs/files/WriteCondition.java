@@ -1,12 +1,14 @@
 package io.keplerfs.files;
 
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The condition of a put or delete about the current version.
@@ -14,88 +16,104 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param ifMatch etag that the current version must have
  * @param onlyIfAbsent whether the file must not exist
  * @param token fencing token. The condition fails if a higher one is stored
+ * @param onlyIfPresent whether the file must exist
+ * @param ifTag tag that the current version must have
+ * @param ifNotTag tag that it must not have
  */
-record WriteCondition(Optional<String> ifMatch, boolean onlyIfAbsent, OptionalLong token) {
+record WriteCondition(
+        Optional<String> ifMatch,
+        boolean onlyIfAbsent,
+        OptionalLong token,
+        boolean onlyIfPresent,
+        Optional<String> ifTag,
+        Optional<String> ifNotTag) {
     static WriteCondition of(PutOptions options) {
-        return new WriteCondition(options.ifMatch(), options.onlyIfAbsent(), options.fencingToken());
+        return new WriteCondition(
+                options.ifMatch(),
+                options.onlyIfAbsent(),
+                options.fencingToken(),
+                options.onlyIfPresent(),
+                options.ifTag(),
+                options.ifNotTag());
     }
 
     static WriteCondition of(DeleteOptions options) {
-        return new WriteCondition(options.ifMatch(), false, options.fencingToken());
+        return new WriteCondition(
+                options.ifMatch(),
+                false,
+                options.fencingToken(),
+                options.onlyIfPresent(),
+                options.ifTag(),
+                Optional.empty());
     }
 
     /** Takes the condition on the version, and the token, from the other one where this one has none. */
     WriteCondition orElse(WriteCondition other) {
-        WriteCondition version = ifMatch.isPresent() || onlyIfAbsent ? this : other;
-        return new WriteCondition(version.ifMatch, version.onlyIfAbsent, token.isPresent() ? token : other.token);
+        WriteCondition version = isAboutVersion() ? this : other;
+        return new WriteCondition(
+                version.ifMatch,
+                version.onlyIfAbsent,
+                token.isPresent() ? token : other.token,
+                version.onlyIfPresent,
+                version.ifTag,
+                version.ifNotTag);
     }
 
     PutOptions addTo(PutOptions plain) {
         PutOptions options = onlyIfAbsent
                 ? plain.withIfAbsent()
                 : ifMatch.map(plain::withIfMatch).orElse(plain);
+        options = onlyIfPresent ? options.withIfPresent() : options;
+        options = ifTag.map(options::withIfTag).orElse(options);
+        options = ifNotTag.map(options::withIfNotTag).orElse(options);
         return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
     }
 
+    private boolean isAboutVersion() {
+        return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || ifNotTag.isPresent();
+    }
+
     boolean isNone() {
-        return ifMatch.isEmpty() && !onlyIfAbsent && token.isEmpty();
-    }
-
-    /** Why the condition does not hold. Empty if it holds. */
-    Optional<String> violatedBy(RegisterValue current) {
-        if (onlyIfAbsent && !current.absent()) {
-            return Optional.of("it exists, with etag " + current.id());
-        }
-        if (ifMatch.isPresent() && current.absent()) {
-            return Optional.of("it does not exist, so its etag cannot be " + ifMatch.get());
-        }
-        if (ifMatch.isPresent() && !current.id().toString().equals(ifMatch.get())) {
-            return Optional.of("its etag is " + current.id() + ", not " + ifMatch.get());
-        }
-        if (token.isPresent()) {
-            OptionalLong stored = Manifest.tokenOf(current);
-            if (stored.isPresent() && stored.getAsLong() > token.getAsLong()) {
-                return Optional.of("it was written with the fencing token " + stored.getAsLong() + ", and "
-                        + token.getAsLong() + " is lower");
-            }
-        }
-        return Optional.empty();
+        return !isAboutVersion() && token.isEmpty();
     }
 
     /**
-     * A put under this condition, which stores the highest token so far. A put without a condition takes a single round trip
-     * and cannot know that token. So the owners remember it beside the value.
-     */
-    ChangeFunction put(Manifest manifest) {
-        if (isNone()) {
-            return ChangeFunction.overwriteWith(manifest.toBytes());
-        }
-        return current ->
-                decide(current, manifest.withToken(highestToken(current)).toBytes(), false);
-    }
-
-    /**
-     * A delete under this condition. It stores a tombstone even if there is no file, because a fast write of this file that was
-     * acknowledged before may not have been delivered yet. The fencing token outlives the file.
+     * Throws the outcome of the write if the condition does not hold.
      *
-     * @param existed set at every try to whether there is a file
+     * @param file the version that the condition is about
      */
-    ChangeFunction delete(WriteTime now, AtomicBoolean existed) {
-        return current -> {
-            existed.set(!current.absent());
-            return decide(current, Manifest.tombstone(highestToken(current), now), true);
-        };
+    void check(RegisterKey key, RegisterValue current, Optional<StoredVersion> file) throws KeplerException {
+        if (onlyIfPresent && file.isEmpty()) {
+            throw new NotFoundException(ManifestCommitter.name(key) + " does not exist");
+        }
+        Optional<String> violation = file.isPresent()
+                ? violatedBy(file.get().info(key))
+                : ifMatch.map(etag -> "it does not exist, so its etag cannot be " + etag);
+        violation = violation.or(() -> violatedBy(Manifest.tokenOf(current)));
+        if (violation.isPresent()) {
+            throw ManifestCommitter.refusal(key, violation.get(), current);
+        }
     }
 
-    private OptionalLong highestToken(RegisterValue current) {
-        OptionalLong stored = Manifest.tokenOf(current);
-        return stored.isPresent() && (token.isEmpty() || stored.getAsLong() > token.getAsLong()) ? stored : token;
+    private Optional<String> violatedBy(FileInfo file) {
+        if (onlyIfAbsent) {
+            return Optional.of("it exists, with etag " + file.etag());
+        }
+        return ifMatch.filter(etag -> !etag.equals(file.etag()))
+                .map(etag -> "its etag is " + file.etag() + ", not " + etag)
+                .or(() -> ifTag.filter(tag -> !tag.equals(file.tag())).map(tag -> "its tag is not " + tag))
+                .or(() -> ifNotTag.filter(file.tag()::equals).map(tag -> "its tag is " + tag));
     }
 
-    private ChangeFunction.Decision decide(RegisterValue current, byte[] payload, boolean tombstone) {
-        ChangeFunction.Write write = new ChangeFunction.Write(payload, tombstone, token.orElse(0));
-        return violatedBy(current)
-                .<ChangeFunction.Decision>map(ChangeFunction.Refuse::new)
-                .orElse(write);
+    private Optional<String> violatedBy(OptionalLong stored) {
+        return token.isPresent() && stored.orElse(0) > token.getAsLong()
+                ? Optional.of("it was written with the fencing token " + stored.getAsLong() + ", and "
+                        + token.getAsLong() + " is lower")
+                : Optional.empty();
+    }
+
+    /** The stored token never falls, and it outlives the file. */
+    static OptionalLong highest(OptionalLong stored, OptionalLong given) {
+        return stored.isPresent() && stored.getAsLong() > given.orElse(-1) ? stored : given;
     }
 }

@@ -187,7 +187,7 @@ record PartRoutes(KeplerCluster cluster, FileUpload files, JoinBudget joins) {
         JsonObject metadata = new JsonObject();
         upload.metadata().forEach(metadata::addProperty);
         json.add("metadata", metadata);
-        json.addProperty("expiresAt", Json.time(upload.expiresAt()));
+        upload.expiresAt().ifPresent(end -> json.addProperty("expiresAt", Json.time(end)));
         return json;
     }
 }

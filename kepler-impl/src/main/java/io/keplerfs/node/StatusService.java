@@ -19,6 +19,7 @@ import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.Contact;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ClusterFounding;
 import io.keplerfs.view.Ownership;
@@ -158,6 +159,14 @@ final class StatusService implements ClusterStatusSource, HealthCheck {
                 usage.chunks(),
                 usage.bytes(),
                 contact);
+    }
+
+    @Override
+    public Set<NodeId> peers() {
+        return membership.members().stream()
+                .filter(member -> member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT)
+                .map(MemberInfo::id)
+                .collect(Collectors.toSet());
     }
 
     @Override

@@ -53,7 +53,9 @@ public enum MessageKind {
     /** Chunks: return state, size and last check of your copies of these. */
     CHUNK_COPIES(35),
     /** Register: return the id of the version on your disk, for people. */
-    VERSION_HELD(36);
+    VERSION_HELD(36),
+    /** The new record of a bucket, for the cache of another node. */
+    BUCKET_CHANGED(37);
 
     private final int code;
 

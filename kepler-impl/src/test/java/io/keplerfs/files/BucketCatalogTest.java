@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a node knows of buckets without asking other nodes. */
 class BucketCatalogTest {
-    private static final BucketRecord RECORD = new BucketRecord(12, 16);
+    private static final BucketRecord RECORD = new BucketRecord(12, 16, BucketSettings.DEFAULTS);
 
     private final Store store = new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run);
 
@@ -35,7 +36,7 @@ class BucketCatalogTest {
 
     @Test
     void aKnownBucketIsStillKnownAfterARestart() {
-        restarted().remember("files", value(false));
+        restarted().remember("files", value(false), 0);
 
         assertThat(restarted().requireLocal("files", Duration.ZERO)).isCompletedWithValue(RECORD);
     }
@@ -64,8 +65,8 @@ class BucketCatalogTest {
     @Test
     void aDeletedBucketIsForgotten() {
         BucketCatalog catalog = restarted();
-        catalog.remember("files", value(false));
-        catalog.remember("files", value(true));
+        catalog.remember("files", value(false), 0);
+        catalog.remember("files", value(true), 0);
 
         assertThat(store.read(tables -> tables.setting("bucket/files")).join())
                 .hasValueSatisfying(bytes -> assertThat(bytes).isEmpty());

@@ -170,7 +170,7 @@ class HugeFileTest {
                 node.workers().blocking());
         Manifest manifest = cluster.await(chunker.store(source));
         assertThat(upload.owners()).hasSize(1);
-        RegisterKey key = new BucketRecord(0, BucketRecord.DEFAULT_SHARDS).registerOf(VirtualCluster.BUCKET, "huge");
+        RegisterKey key = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "huge");
         ChangeResult outcome = cluster.await(node.registers()
                 .change(key, version, false, ChangeFunction.overwriteWith(manifest.toBytes()), false, TIMEOUT));
         assertThat(outcome).isInstanceOf(ChangeResult.Done.class);

@@ -51,6 +51,6 @@ final class LoneNode {
                         VirtualCluster.DAY,
                         VirtualCluster.WEEK),
                 new ApplicationCalls("lone"));
-        return new FileServices(node, clock.join(), event -> {});
+        return new FileServices(node, clock.join(), event -> {}, Set::of);
     }
 }

@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Notes;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
@@ -37,7 +38,14 @@ class ManifestTest {
     void isReadBackAsItWasWritten() {
         for (Manifest.Content content : contents()) {
             Manifest manifest = new Manifest(
-                    UPLOAD, 77, OptionalLong.of(9), TIME, "text/plain", Map.of("a", "1", "b", "ü"), content);
+                    UPLOAD,
+                    77,
+                    OptionalLong.of(9),
+                    TIME,
+                    "text/plain",
+                    Map.of("a", "1", "b", "ü"),
+                    Notes.NONE,
+                    content);
 
             Manifest read = Manifest.of(value(manifest.toBytes(), false));
 
@@ -64,6 +72,7 @@ class ManifestTest {
                 time,
                 "text/plain",
                 Map.of(),
+                Notes.NONE,
                 contents().get(0));
         return new RegisterValue(new VersionId(new UUID(3, id)), id, ancestors, 0, false, manifest.toBytes());
     }
@@ -112,7 +121,8 @@ class ManifestTest {
     void damagedBytesAreMalformedAndNothingElse() {
         Random random = new Random(42);
         for (Manifest.Content content : contents()) {
-            byte[] good = new Manifest(UPLOAD, 77, OptionalLong.of(9), TIME, "text/plain", Map.of("a", "1"), content)
+            byte[] good = new Manifest(
+                            UPLOAD, 77, OptionalLong.of(9), TIME, "text/plain", Map.of("a", "1"), Notes.NONE, content)
                     .toBytes();
             for (int i = 0; i < 20_000; i++) {
                 byte[] bad = Arrays.copyOf(good, random.nextInt(good.length + 1));

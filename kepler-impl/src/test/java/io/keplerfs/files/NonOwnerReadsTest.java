@@ -36,7 +36,7 @@ class NonOwnerReadsTest {
     }
 
     private static boolean owns(VirtualCluster cluster, int node, String key) {
-        RegisterKey register = new BucketRecord(0, BucketRecord.DEFAULT_SHARDS).registerOf(VirtualCluster.BUCKET, key);
+        RegisterKey register = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, key);
         return !cluster.look(node, tables -> tables.register(register))
                 .accepted()
                 .isZero();

@@ -212,6 +212,8 @@ final class VirtualNode {
                 (self, method, arguments) -> {
                     if (method.getName().equals("emit")) {
                         return null;
+                    } else if (method.getName().equals("peers")) {
+                        return Set.of();
                     }
                     throw new UnsupportedOperationException(method.getName());
                 });

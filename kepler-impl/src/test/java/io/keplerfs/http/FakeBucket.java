@@ -13,11 +13,13 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
+import io.keplerfs.Versions;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -178,6 +180,11 @@ final class FakeBucket implements Bucket {
         }
 
         @Override
+        public CompletableFuture<List<PartInfo>> partsAsync() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public CompletableFuture<byte[]> readAsync(long offset, int length) {
             return cluster.answer(() -> stream(offset, length).readNBytes(length));
         }
@@ -211,6 +218,11 @@ final class FakeBucket implements Bucket {
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
         throw new UnsupportedOperationException("tests of the change feed use real nodes");
+    }
+
+    @Override
+    public Versions versions() {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerListener;
@@ -90,6 +91,21 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
     @FunctionalInterface
     interface Call<T> {
         T run() throws Exception;
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
+import io.keplerfs.PartInfo;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,6 +59,11 @@ class ReadingTest {
                 boolean fails = nextStreamFails;
                 nextStreamFails = false;
                 return fails ? TestFiles.failingAfter("wrong") : file.stream(offset, length);
+            }
+
+            @Override
+            public CompletableFuture<List<PartInfo>> partsAsync() {
+                throw new UnsupportedOperationException();
             }
 
             @Override

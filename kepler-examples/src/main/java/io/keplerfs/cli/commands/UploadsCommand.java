@@ -53,7 +53,13 @@ public final class UploadsCommand extends ClientCommand {
                 + upload.layout()
                         .map(layout -> " of " + Amounts.bytes(layout.sizeBytes()))
                         .orElse("")
-                + (abort ? "  aborted" : "  expires " + upload.expiresAt().truncatedTo(ChronoUnit.SECONDS));
+                + (abort
+                        ? "  aborted"
+                        : "  expires "
+                                + upload.expiresAt()
+                                        .map(end -> end.truncatedTo(ChronoUnit.SECONDS)
+                                                .toString())
+                                        .orElse("never"));
     }
 
     private JsonObject asJson(PartUploadInfo upload, long storedBytes) {
@@ -62,7 +68,7 @@ public final class UploadsCommand extends ClientCommand {
         json.addProperty("key", upload.key());
         json.addProperty("storedBytes", storedBytes);
         upload.layout().ifPresent(layout -> json.addProperty("sizeBytes", layout.sizeBytes()));
-        json.addProperty("expiresAt", upload.expiresAt().toString());
+        upload.expiresAt().ifPresent(end -> json.addProperty("expiresAt", end.toString()));
         json.addProperty("aborted", abort);
         return json;
     }

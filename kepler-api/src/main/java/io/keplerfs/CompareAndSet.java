@@ -1,0 +1,29 @@
+package io.keplerfs;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Repeats a read and a conditional write for as long as other writers come in between. */
+final class CompareAndSet {
+    /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
+    private static final int MOST_ATTEMPTS = 200;
+
+    private CompareAndSet() {}
+
+    static <T> CompletableFuture<T> repeat(Supplier<CompletableFuture<T>> attempt) {
+        return Waiting.unwrapped(repeat(attempt, 1));
+    }
+
+    private static <T> CompletableFuture<T> repeat(Supplier<CompletableFuture<T>> attempt, int number) {
+        return attempt.get().exceptionallyCompose(failure -> {
+            if (!(Waiting.unwrap(failure) instanceof PreconditionFailedException lost)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            return number < MOST_ATTEMPTS
+                    ? repeat(attempt, number + 1)
+                    : CompletableFuture.failedFuture(new UnavailableException(
+                            "other writers were first " + MOST_ATTEMPTS + " times. Nothing was changed, so try again",
+                            lost));
+        });
+    }
+}

@@ -1,0 +1,177 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.VersionPage;
+import io.keplerfs.Versions;
+import io.keplerfs.Waiting;
+import io.keplerfs.files.ManifestCommitter.Terms;
+import io.keplerfs.register.BallotWindow;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the versions of a bucket from this node. Thread-safe. */
+record EmbeddedVersions(String bucket, NodeContext node, FileServices services, AsyncCalls calls)
+        implements Versions, Waiting.Direct<Versions> {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    @Override
+    public Versions direct() {
+        return new EmbeddedVersions(bucket, node, services, calls.direct());
+    }
+
+    @Override
+    public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
+        return calls.read(() -> node.calls().watched("list", bucket, options.prefix(), () -> {
+            NameRules.checkBucket(bucket);
+            NameRules.checkPrefix(options.prefix());
+            return services.buckets
+                    .require(bucket, TIMEOUT)
+                    .thenCompose(record -> services.lister.inTurn(
+                            () -> new VersionLister(node, services, bucket, record, options).run(afterVersion)));
+        }));
+    }
+
+    @Override
+    public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
+        return calls.read(() -> {
+            NameRules.checkFile(bucket, key);
+            return services.buckets
+                    .require(bucket, TIMEOUT)
+                    .thenCompose(record -> find(record.registerOf(bucket, key), version));
+        });
+    }
+
+    private CompletableFuture<Optional<FileVersion>> find(RegisterKey key, Optional<VersionId> name) {
+        return services.versions
+                .newest(key, TIMEOUT)
+                .thenApply(History::of)
+                .thenCompose(history -> name.map(id -> services.historyReader.find(key, history, id))
+                        .orElseGet(() -> completedFuture(history.newest()))
+                        .thenApply(found -> found.map(version -> describe(key, history, version))));
+    }
+
+    private static FileVersion describe(RegisterKey key, History history, StoredVersion version) {
+        return version.describe(key, history.items().get(0).id().equals(version.id()));
+    }
+
+    @Override
+    public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
+        return calls.read(() -> node.calls().watched("get", bucket, key, () -> {
+            NameRules.checkFile(bucket, key);
+            return new FileGet(node, services, calls, options).run(bucket, key, Optional.of(version));
+        }));
+    }
+
+    @Override
+    public CompletableFuture<Optional<FileVersion>> deleteAsync(String key, VersionId version, DeleteOptions options) {
+        return calls.write(
+                services.writer.version(options.version()),
+                write -> node.calls().watched("delete", bucket, key, () -> {
+                    NameRules.checkFile(bucket, key);
+                    if (options.durability() == Durability.FAST) {
+                        throw new InvalidRequestException(
+                                "the removal of a version cannot be fast. Use durability quorum or all");
+                    }
+                    Terms terms =
+                            new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
+                    return services.buckets.require(bucket, options.timeout()).thenCompose(record -> {
+                        Removal removal =
+                                new Removal(new Holds(node.loop(), record.registerOf(bucket, key)), version, options);
+                        return services.historyWriter
+                                .commitInTurn(removal.holds.key(), write, removal, terms)
+                                .thenApply(done -> removal.removed);
+                    });
+                }));
+    }
+
+    private static final class Removal implements HistoryEdit {
+        private final Holds holds;
+        private final VersionId name;
+        private final DeleteOptions options;
+        private volatile Optional<FileVersion> removed = Optional.empty();
+
+        Removal(Holds holds, VersionId name, DeleteOptions options) {
+            this.holds = holds;
+            this.name = name;
+            this.options = options;
+        }
+
+        @Override
+        public Optional<VersionId> target(History history) {
+            return Optional.of(name);
+        }
+
+        @Override
+        public OptionalLong token() {
+            return options.fencingToken();
+        }
+
+        @Override
+        public History apply(RegisterValue current, History history) throws KeplerException {
+            WriteCondition.of(options).check(holds.key(), current, history.newest());
+            Optional<StoredVersion> found = history.find(name);
+            removed = found.map(version -> describe(holds.key(), history, version));
+            if (found.isEmpty()) {
+                return history;
+            }
+            holds.checkRemoval(found.get(), options.overridesHold());
+            return history.replace(found.get(), List.of());
+        }
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
+        Terms terms = new Terms(false, Durability.QUORUM, BallotWindow.ANY, TIMEOUT);
+        return calls.write(node.newId(), write -> {
+            NameRules.checkFile(bucket, seen.key());
+            NameRules.checkNotes(notes);
+            return services.buckets
+                    .require(bucket, TIMEOUT)
+                    .thenCompose(record -> {
+                        RegisterKey key = record.registerOf(bucket, seen.key());
+                        Annotation edit =
+                                new Annotation(record, new Holds(node.loop(), key), seen, notes, overrideHold);
+                        return services.historyWriter.commitInTurn(key, write, edit, terms);
+                    })
+                    .thenApply(done -> seen.withNotes(notes));
+        });
+    }
+
+    private record Annotation(BucketRecord bucket, Holds holds, FileInfo seen, Notes notes, boolean overrideHold)
+            implements HistoryEdit {
+        @Override
+        public Optional<VersionId> target(History history) {
+            return Optional.of(seen.version());
+        }
+
+        @Override
+        public History apply(RegisterValue current, History history) throws KeplerException {
+            Holds.requireAllowed(bucket, notes);
+            StoredVersion version = history.find(seen.version())
+                    .filter(found ->
+                            !found.isMarker() && found.manifest().notes().equals(seen.notes()))
+                    .orElseThrow(() -> ManifestCommitter.refusal(
+                            holds.key(), "version " + seen.version() + " is gone, or has other notes by now", current));
+            holds.checkChange(version, notes.hold(), overrideHold);
+            return notes.equals(seen.notes()) ? history : history.replace(version, List.of(version.withNotes(notes)));
+        }
+    }
+}

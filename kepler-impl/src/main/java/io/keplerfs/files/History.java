@@ -1,0 +1,80 @@
+package io.keplerfs.files;
+
+import io.keplerfs.Hold;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * All versions of one key, the newest first. They are the value of one register, so each change of them is one compare-and-set.
+ * Older versions move into {@linkplain HistoryPage pages}, which keeps that value small. {@link HistoryFormat} has its bytes.
+ *
+ * @param items versions and pages. A stored history begins with a version, and a tombstone has none
+ */
+record History(List<Item> items) {
+    /** A version, or a page of versions. */
+    sealed interface Item permits StoredVersion, HistoryPage {
+        VersionId id();
+
+        /** Names the upload that keeps the chunks of this item alive. */
+        Manifest manifest();
+    }
+
+    History {
+        items = List.copyOf(items);
+    }
+
+    static History of(RegisterValue value) {
+        return value.absent() ? new History(List.of()) : HistoryFormat.read(value);
+    }
+
+    Optional<StoredVersion> newest() {
+        return items.isEmpty() ? Optional.empty() : Optional.of((StoredVersion) items.get(0));
+    }
+
+    /** The versions that are in no page. */
+    Stream<StoredVersion> versions() {
+        return items.stream().filter(StoredVersion.class::isInstance).map(StoredVersion.class::cast);
+    }
+
+    Stream<HistoryPage> pages() {
+        return items.stream().filter(HistoryPage.class::isInstance).map(HistoryPage.class::cast);
+    }
+
+    /** Finds a version that is in no page. */
+    Optional<StoredVersion> find(VersionId name) {
+        return versions().filter(version -> version.isNamed(name)).findFirst();
+    }
+
+    /** Whether the bucket has had versioning on. Then a put must not replace the whole history. */
+    boolean provesVersioning() {
+        return items.size() > 1
+                || versions()
+                        .anyMatch(version -> version.versioned()
+                                || !version.manifest().notes().hold().equals(Hold.NONE));
+    }
+
+    /** Puts a version in front. One that is not versioned replaces the earlier such version, which must be in no page. */
+    History with(StoredVersion newest) {
+        Stream<Item> older = items.stream()
+                .filter(item -> newest.versioned() || !(item instanceof StoredVersion version) || version.versioned());
+        return new History(Stream.concat(Stream.of(newest), older).toList());
+    }
+
+    /** Puts these items in the place of one. */
+    History replace(Item old, List<? extends Item> others) {
+        int at = items.indexOf(old);
+        return replace(at, at + 1, others);
+    }
+
+    /** Puts these items in the place of those from {@code from} up to, but not including, {@code to}. */
+    History replace(int from, int to, List<? extends Item> others) {
+        List<Item> changed = new ArrayList<>(items.subList(0, from));
+        changed.addAll(others);
+        changed.addAll(items.subList(to, items.size()));
+        return new History(changed);
+    }
+}

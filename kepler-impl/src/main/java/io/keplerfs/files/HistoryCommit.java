@@ -1,0 +1,136 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.files.ManifestCommitter.Terms;
+import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.ChangeFunction;
+import io.keplerfs.register.ChangeResult;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits one {@link HistoryEdit}. Three things can be in its way, and each is cleared by a commit of its own before it tries again:
+ *
+ * <ul>
+ *   <li>Its target is in a page. The page is opened: its versions return into the register.
+ *   <li>It removes the newest version, and a page comes next. That page is opened.
+ *   <li>The register would be too large. Versions move into a page.
+ * </ul>
+ *
+ * <p>So every version is in the register itself before it is removed, and its owners see which upload to release.
+ */
+final class HistoryCommit implements ChangeFunction {
+    private final HistoryWriter writer;
+    private final RegisterKey key;
+    private final VersionId write;
+    private final HistoryEdit edit;
+    private final Terms terms;
+    private final long begunNanos;
+
+    /** Pages that lack the target, although its id lies between theirs. */
+    private final Set<HistoryPage> searched = ConcurrentHashMap.newKeySet();
+
+    /** What follows the last refusal: the outcome for the caller, or the work that clears the way. */
+    private volatile Supplier<CompletableFuture<?>> afterRefusal = () -> completedFuture(null);
+
+    HistoryCommit(HistoryWriter writer, RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        this.writer = writer;
+        this.key = key;
+        this.write = write;
+        this.edit = edit;
+        this.terms = terms;
+        this.begunNanos = writer.node.loop().nanoTime();
+    }
+
+    /** Fails with the public exception type of the outcome. */
+    CompletableFuture<ChangeResult.Done> run() {
+        return writer.committer
+                .commit(key, write, this, terms)
+                .exceptionallyCompose(Futures.recover(
+                        PreconditionFailedException.class,
+                        refused -> afterRefusal.get().thenCompose(cleared -> runAgain())));
+    }
+
+    private CompletableFuture<ChangeResult.Done> runAgain() {
+        return writer.node.loop().nanoTime() - begunNanos < terms.timeout().toNanos()
+                ? run()
+                : failedFuture(unavailable("other writers move them all the time", null));
+    }
+
+    @Override
+    public boolean needsCurrent() {
+        return !edit.isBlind();
+    }
+
+    @Override
+    public Decision apply(RegisterValue current) {
+        History history = History.of(current);
+        Optional<VersionId> target =
+                edit.target(history).filter(name -> history.find(name).isEmpty());
+        Optional<HistoryPage> closed = target.flatMap(name -> history.pages()
+                .filter(page -> page.mayHave(name) && !searched.contains(page))
+                .findFirst());
+        if (closed.isPresent()) {
+            return first(() -> openIfItHas(closed.get(), target.orElseThrow()));
+        }
+        try {
+            History next = edit.apply(current, history);
+            return next == history ? new Keep() : decide(current, history, next);
+        } catch (KeplerException refusal) {
+            afterRefusal = () -> failedFuture(refusal);
+            return new Refuse(String.valueOf(refusal.getMessage()));
+        }
+    }
+
+    private Decision decide(RegisterValue current, History before, History next) {
+        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), edit.token());
+        if (next.items().isEmpty()) {
+            return new Write(Manifest.tombstone(token, WriteTime.now(writer.node.loop())), true, token.orElse(0));
+        } else if (next.items().get(0) instanceof HistoryPage page) {
+            return first(() -> writer.open(key, page, terms.timeout()));
+        }
+        byte[] payload = HistoryFormat.toBytes(next, write);
+        return payload.length <= HistoryWriter.MOST_BYTES
+                ? new Write(payload, false, token.orElse(0))
+                : first(() -> writer.makeRoom(key, before, terms.timeout()));
+    }
+
+    private CompletableFuture<?> openIfItHas(HistoryPage page, VersionId name) {
+        return writer.reader
+                .read(key, page)
+                .thenCompose(versions -> versions.stream().anyMatch(version -> version.isNamed(name))
+                        ? writer.open(key, page, terms.timeout()).thenApply(opened -> true)
+                        : completedFuture(searched.add(page)));
+    }
+
+    /** This work changes no version. So the edit itself has not happened, however the work fails. */
+    private Decision first(Supplier<CompletableFuture<?>> work) {
+        afterRefusal = () -> work.get().exceptionallyCompose(thrown -> {
+            Throwable failure = CompletionFailures.unwrap(thrown);
+            return failedFuture(
+                    failure instanceof UnavailableException ? failure : unavailable(String.valueOf(failure), failure));
+        });
+        return new Refuse("versions must move first");
+    }
+
+    private UnavailableException unavailable(String why, @Nullable Throwable cause) {
+        return new UnavailableException(
+                "the older versions of " + ManifestCommitter.name(key) + " cannot be rearranged: " + why
+                        + ". Nothing was changed",
+                cause);
+    }
+}

@@ -1,0 +1,202 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Iterables;
+import io.keplerfs.Durability;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.files.ManifestCommitter.Terms;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.BallotWindow;
+import io.keplerfs.register.ChangeResult;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes the versions of keys, and moves older versions between the register and its pages. Thread-safe. */
+final class HistoryWriter {
+    /** Leaves room for the record of a conflict, which holds a whole value. */
+    static final int MOST_BYTES = RegisterValue.MAX_PAYLOAD_BYTES - 1024;
+
+    /** Each change writes the whole register. So a put moves older versions into a page when they have more bytes than this. */
+    static final int MOST_OLDER_BYTES = 64 << 10;
+
+    /** The most recent versions are the ones that are read and removed most often, so they stay in the register. */
+    private static final int RECENT_BYTES = MOST_OLDER_BYTES / 4;
+
+    /** A page is written anew until it is this large. A register has room for several open ones. */
+    static final int PAGE_BYTES = 256 << 10;
+
+    private static final Logger log = LoggerFactory.getLogger(HistoryWriter.class);
+
+    final NodeContext node;
+    final ManifestCommitter committer;
+    final HistoryReader reader;
+    private final RunningUploads uploads;
+
+    /** The end of the last edit of each key that has one running. */
+    private final Map<RegisterKey, CompletableFuture<Void>> lastEdits = new ConcurrentHashMap<>();
+
+    HistoryWriter(NodeContext node, ManifestCommitter committer, HistoryReader reader, RunningUploads uploads) {
+        this.node = node;
+        this.committer = committer;
+        this.reader = reader;
+        this.uploads = uploads;
+    }
+
+    /** Commits at once. Fails with the public exception type of the outcome. */
+    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        return new HistoryCommit(this, key, write, edit, terms).run();
+    }
+
+    /**
+     * Commits after this node's earlier edits of the key. Each edit builds on the one before, so hundreds at once would only refuse
+     * each other's ballots.
+     */
+    CompletableFuture<ChangeResult.Done> commitInTurn(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> turn = Objects.requireNonNullElse(lastEdits.put(key, ended), completedFuture(null));
+        long begunNanos = node.loop().nanoTime();
+        CompletableFuture<ChangeResult.Done> done = turn.thenComposeAsync(
+                mine -> node.loop().nanoTime() - begunNanos < terms.timeout().toNanos()
+                        ? commit(key, write, edit, terms)
+                        : failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(key)
+                                + " wait on this node. Nothing was changed")),
+                node.loop()::execute);
+        done.thenCompose(committed -> trim(key, write, committed.value(), terms.timeout()))
+                .whenComplete((trimmed, failure) -> {
+                    lastEdits.remove(key, ended);
+                    ended.complete(null);
+                });
+        return done;
+    }
+
+    /** Only a new version does this. A caller that removes old versions one by one would open each page again and again. */
+    private CompletableFuture<Void> trim(RegisterKey key, VersionId write, RegisterValue value, Duration timeout) {
+        if (value.absent() || value.payload().length <= MOST_OLDER_BYTES) {
+            return completedFuture(null);
+        }
+        History history = History.of(value);
+        if (!history.items().get(0).id().equals(write)
+                || history.versions().skip(1).mapToInt(HistoryFormat::sizeOf).sum() <= MOST_OLDER_BYTES) {
+            return completedFuture(null);
+        }
+        return makeRoom(key, history, timeout).exceptionally(failure -> {
+            log.debug("older versions of {} stay in their register for now: {}", key, failure.toString());
+            return null;
+        });
+    }
+
+    /** Brings the versions of a page back into the register. Does nothing if the history no longer has this page. */
+    CompletableFuture<?> open(RegisterKey key, HistoryPage page, Duration timeout) {
+        return reader.read(key, page).thenCompose(versions -> {
+            HistoryEdit open =
+                    (current, history) -> history.items().contains(page) ? history.replace(page, versions) : history;
+            return node.newId()
+                    .thenCompose(write ->
+                            commit(key, write, open, new Terms(false, Durability.QUORUM, BallotWindow.ANY, timeout)));
+        });
+    }
+
+    /** Moves the oldest versions that are in no page into one. Does nothing if another writer changes them meanwhile. */
+    CompletableFuture<Void> makeRoom(RegisterKey key, History history, Duration timeout) {
+        List<History.Item> moving = oldestRun(history.items());
+        if (moving.isEmpty()) {
+            return failedFuture(new InvalidRequestException("the key has too many versions. Remove some"));
+        }
+        List<StoredVersion> versions = new History(moving).versions().toList();
+        CompletableFuture<List<StoredVersion>> older = Iterables.getLast(moving) instanceof HistoryPage page
+                ? reader.read(key, page)
+                : completedFuture(List.of());
+        return older.thenCompose(paged -> storePage(
+                        key,
+                        moving,
+                        Stream.concat(versions.stream(), paged.stream()).toList(),
+                        timeout))
+                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, null));
+    }
+
+    /** The oldest neighbours that fill a page, and the page behind them if there is room for it too. Never the newest version. */
+    private static List<History.Item> oldestRun(List<History.Item> items) {
+        int to = items.size();
+        while (to > 1 && items.get(to - 1) instanceof HistoryPage) {
+            to--;
+        }
+        int keptUpTo = Math.max(1, Math.min(to - 1, endOfRecent(items)));
+        int from = to;
+        int bytes = 0;
+        while (from > keptUpTo && bytes < PAGE_BYTES && items.get(from - 1) instanceof StoredVersion version) {
+            bytes += HistoryFormat.sizeOf(version);
+            from--;
+        }
+        boolean joinsPage = from < to
+                && to < items.size()
+                && bytes + ((HistoryPage) items.get(to)).chunk().sizeBytes() <= PAGE_BYTES;
+        return from >= to ? List.of() : items.subList(from, joinsPage ? to + 1 : to);
+    }
+
+    private static int endOfRecent(List<History.Item> items) {
+        int end = 1;
+        for (int bytes = 0; end < items.size() && items.get(end) instanceof StoredVersion version; end++) {
+            bytes += HistoryFormat.sizeOf(version);
+            if (bytes > RECENT_BYTES) {
+                break;
+            }
+        }
+        return end;
+    }
+
+    private CompletableFuture<Void> storePage(
+            RegisterKey key, List<History.Item> moving, List<StoredVersion> versions, Duration timeout) {
+        return uploads.begin(key.bucket(), key.key(), PutOptions.defaults().withTimeout(timeout))
+                .thenCompose(upload -> {
+                    UploadCommit commit = new UploadCommit(node, uploads, key, upload);
+                    return upload.store(ByteBuffer.wrap(HistoryFormat.pageToBytes(versions)))
+                            .thenApply(chunk -> HistoryPage.of(upload.pin().upload(), chunk, versions))
+                            .thenCompose(page -> node.newId()
+                                    .thenComposeAsync(
+                                            write -> commit.run(
+                                                    write,
+                                                    page.manifest(),
+                                                    inTime -> commit(
+                                                            key,
+                                                            write,
+                                                            replaceBy(page, moving),
+                                                            new Terms(false, Durability.QUORUM, inTime, timeout))),
+                                            node.loop()::execute))
+                            .whenComplete((done, failure) -> commit.end())
+                            .thenAccept(done -> {});
+                });
+    }
+
+    /** Only the notes of a version can change, so id, upload and notes tell whether the page has it as it is now. */
+    private static HistoryEdit replaceBy(HistoryPage page, List<History.Item> moving) {
+        Function<History.Item, List<Object>> state = item ->
+                List.of(item.id(), item.manifest().upload(), item.manifest().notes());
+        return (current, history) -> {
+            int at = Collections.indexOfSubList(
+                    history.items().stream().map(state).toList(),
+                    moving.stream().map(state).toList());
+            if (at < 1) {
+                throw new PreconditionFailedException("another writer has changed the versions of the page");
+            }
+            return history.replace(at, at + moving.size(), List.of(page));
+        };
+    }
+}

@@ -1,0 +1,111 @@
+package io.keplerfs.files;
+
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.loop.Loop;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The edit of a put or a delete. What becomes of the current version depends on the versioning of the bucket, as this node knows it
+ * when it makes the ballot.
+ *
+ * <pre>
+ *          OFF                     ON                SUSPENDED
+ * put      replaces the version    adds a version    replaces the version that is not versioned
+ * delete   leaves a tombstone      adds a marker     replaces that version by a marker
+ * </pre>
+ */
+final class NewVersion implements HistoryEdit {
+    private final BucketCatalog buckets;
+    private final Holds holds;
+    final RegisterKey key;
+    final VersionId id;
+    private final Manifest manifest;
+    private final WriteCondition condition;
+    private volatile boolean versioned;
+    private volatile Optional<Boolean> existed = Optional.empty();
+
+    /** @param manifest of a marker for a delete */
+    NewVersion(
+            BucketCatalog buckets,
+            Loop loop,
+            RegisterKey key,
+            VersionId id,
+            Manifest manifest,
+            WriteCondition condition) {
+        this.buckets = buckets;
+        this.holds = new Holds(loop, key);
+        this.key = key;
+        this.id = id;
+        this.manifest = manifest;
+        this.condition = condition;
+        this.versioned = buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
+    }
+
+    /**
+     * A put without a condition takes a single round trip, and cannot know the stored fencing token. So the owners remember that
+     * beside the value.
+     */
+    @Override
+    public boolean isBlind() {
+        return condition.isNone() && !isDelete() && buckets.surelyKeepsNoVersions(key.bucket());
+    }
+
+    @Override
+    public Optional<VersionId> target(History history) {
+        return versioning(history) == Versioning.ON ? Optional.empty() : Optional.of(VersionId.NONE);
+    }
+
+    @Override
+    public OptionalLong token() {
+        return condition.token();
+    }
+
+    /** A delete writes even if there is no file, because a fast write of it may not have been delivered yet. */
+    @Override
+    public History apply(RegisterValue current, History history) throws KeplerException {
+        Holds.requireAllowed(buckets.known(key.bucket()), manifest.notes());
+        Versioning versioning = versioning(history);
+        if (versioning != Versioning.OFF && history.find(id).isPresent()) {
+            return history;
+        }
+        Optional<StoredVersion> file = history.newest().filter(newest -> !newest.isMarker());
+        condition.check(key, current, file);
+        versioned = versioning == Versioning.ON;
+        existed = Optional.of(file.isPresent());
+        Optional<StoredVersion> replaced = target(history).flatMap(history::find);
+        if (replaced.isPresent()) {
+            holds.checkRemoval(replaced.get(), false);
+        }
+        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), condition.token());
+        return isDelete() && versioning == Versioning.OFF
+                ? new History(List.of())
+                : history.with(new StoredVersion(id, versioned, manifest.withToken(token)));
+    }
+
+    /** The history can prove that this node's record of the bucket is outdated. */
+    private Versioning versioning(History history) {
+        Versioning known = buckets.known(key.bucket()).settings().versioning();
+        return known == Versioning.OFF && history.provesVersioning() ? Versioning.ON : known;
+    }
+
+    private boolean isDelete() {
+        return manifest.content() instanceof Manifest.Marker;
+    }
+
+    /** Describes the version after its commit. */
+    FileInfo info() {
+        return manifest.info(key, id, versioned);
+    }
+
+    /** Whether there was a file. Empty if an earlier attempt was committed, so that the edit did not run. */
+    Optional<Boolean> existed() {
+        return existed;
+    }
+}

@@ -1,0 +1,48 @@
+package io.keplerfs.files;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.Notes;
+import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
+
+/**
+ * One version of a file, or the marker of a delete.
+ *
+ * @param id the write that made it. Later changes of its register leave it alone
+ * @param versioned whether it was written while its bucket kept versions. If not, the next such write replaces it
+ */
+record StoredVersion(VersionId id, boolean versioned, Manifest manifest) implements History.Item {
+    /** The newest version or marker in a register. Empty for a tombstone. */
+    static Optional<StoredVersion> newest(RegisterValue value) {
+        return value.absent() ? Optional.empty() : Optional.of(HistoryFormat.newest(value));
+    }
+
+    /** The version that readers get. Empty if the file does not exist. */
+    static Optional<StoredVersion> current(RegisterValue value) {
+        return newest(value).filter(version -> !version.isMarker());
+    }
+
+    /** Whether a caller means this version. {@link VersionId#NONE} names the one that is not versioned. */
+    boolean isNamed(VersionId name) {
+        return name.equals(VersionId.NONE) ? !versioned : name.equals(id);
+    }
+
+    boolean isMarker() {
+        return manifest.content() instanceof Manifest.Marker;
+    }
+
+    StoredVersion withNotes(Notes notes) {
+        return new StoredVersion(id, versioned, manifest.withNotes(notes));
+    }
+
+    FileInfo info(RegisterKey key) {
+        return manifest.info(key, id, versioned);
+    }
+
+    FileVersion describe(RegisterKey key, boolean newest) {
+        return new FileVersion(info(key), isMarker(), newest);
+    }
+}

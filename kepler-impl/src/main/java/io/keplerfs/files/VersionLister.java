@@ -1,0 +1,153 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Lists;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.VersionPage;
+import io.keplerfs.loop.Futures;
+import io.keplerfs.register.ListResult;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Builds one page of a listing of versions. It runs once, and each step waits for the one before. */
+final class VersionLister {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    /** Registers that are read at a time. Most have less than 64 KiB. */
+    private static final int READ_TOGETHER = 16;
+
+    private final FileServices services;
+    private final NodeContext node;
+    private final String bucket;
+    private final BucketRecord record;
+    private final ListOptions options;
+    private final Fold fold;
+    private final List<FileVersion> versions = new ArrayList<>();
+    private final List<String> prefixes = new ArrayList<>();
+    private Optional<String> last = Optional.empty();
+    private Optional<VersionId> lastVersion = Optional.empty();
+    private int weight;
+    private boolean overflowed;
+
+    VersionLister(NodeContext node, FileServices services, String bucket, BucketRecord record, ListOptions options) {
+        this.node = node;
+        this.services = services;
+        this.bucket = bucket;
+        this.record = record;
+        this.options = options;
+        this.fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+    }
+
+    CompletableFuture<VersionPage> run(Optional<VersionId> afterVersion) {
+        String after = options.after().orElse("");
+        boolean withinKey = afterVersion.isPresent()
+                && !after.isEmpty()
+                && after.startsWith(fold.prefix())
+                && fold.of(after).isEmpty();
+        CompletableFuture<Void> rest = withinKey ? addOlder(after, afterVersion.orElseThrow()) : completedFuture(null);
+        return rest.thenCompose(added -> addKeys(after.startsWith(fold.prefix()) ? fold.beyond(after) : after))
+                .thenApply(full -> overflowed
+                        ? new VersionPage(versions, prefixes, last, lastVersion)
+                        : new VersionPage(versions, prefixes, Optional.empty(), Optional.empty()));
+    }
+
+    private CompletableFuture<Void> addOlder(String key, VersionId name) {
+        RegisterKey register = record.registerOf(bucket, key);
+        return read(register)
+                .thenCompose(history -> services.historyReader
+                        .find(register, history, name)
+                        .thenCompose(found -> {
+                            // A caller that removes each page before it asks for the next one names a version that is
+                            // gone.
+                            Predicate<StoredVersion> isOlder =
+                                    version -> name.equals(VersionId.NONE) || !isAfter(version, name);
+                            AtomicBoolean passed = new AtomicBoolean();
+                            Predicate<StoredVersion> follows =
+                                    version -> passed.getAndSet(passed.get() || version.isNamed(name));
+                            return addHistory(register, history, found.isPresent() ? follows : isOlder);
+                        }));
+    }
+
+    /** Ids are made a moment before their commit. If in doubt, a version is listed twice rather than left out. */
+    private static boolean isAfter(StoredVersion version, VersionId gone) {
+        long margin = TIMEOUT.multipliedBy(2).toMillis();
+        return version.id().notBeforeMillis().orElse(0) - margin
+                > gone.notBeforeMillis().orElse(Long.MAX_VALUE);
+    }
+
+    private CompletableFuture<Void> addKeys(String after) {
+        if (overflowed) {
+            return completedFuture(null);
+        }
+        int limit = options.pageSize() + 1 - versions.size() - prefixes.size();
+        return node.list(bucket, record.shards(), fold, after, limit, false, TIMEOUT)
+                .thenCompose(found -> node.forEach(Lists.partition(found.entries(), READ_TOGETHER), this::addEntries)
+                        .thenApply(added -> found.next()))
+                .thenCompose(Futures.ifPresent(key -> addKeys(fold.beyond(key))));
+    }
+
+    private CompletableFuture<Void> addEntries(List<ListResult.Entry> entries) {
+        List<Supplier<CompletableFuture<?>>> steps =
+                overflowed ? List.of() : entries.stream().map(this::prepare).toList();
+        return node.forEach(steps, Supplier::get);
+    }
+
+    /** Begins to read what the entry needs, and returns the step that adds it. */
+    private Supplier<CompletableFuture<?>> prepare(ListResult.Entry entry) {
+        Optional<String> folder = fold.of(entry.key());
+        if (folder.isPresent()) {
+            return () -> completedFuture(takes(folder.get(), Optional.empty()) && prefixes.add(folder.get()));
+        }
+        RegisterKey register = record.registerOf(bucket, entry.key());
+        HistoryFormat.Listed listed = HistoryFormat.listed(entry.value());
+        CompletableFuture<History> history =
+                listed.hasOlder() ? read(register) : completedFuture(new History(List.of(listed.newest())));
+        return () -> history.thenCompose(found -> addHistory(register, found, version -> true));
+    }
+
+    private CompletableFuture<History> read(RegisterKey register) {
+        return services.versions.newest(register, TIMEOUT).thenApply(History::of);
+    }
+
+    private CompletableFuture<Void> addHistory(RegisterKey key, History history, Predicate<StoredVersion> wanted) {
+        return node.forEach(history.items(), item -> {
+            CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
+                    ? completedFuture(List.of(version))
+                    : overflowed ? completedFuture(List.of()) : services.historyReader.read(key, (HistoryPage) item);
+            return some.thenAccept(found -> found.stream()
+                    .filter(wanted)
+                    .forEachOrdered(version ->
+                            add(version.describe(key, version == history.items().get(0)))));
+        });
+    }
+
+    private void add(FileVersion version) {
+        if (takes(version.file().key(), Optional.of(version.file().version()))) {
+            versions.add(version);
+            weight += ListingPageBuilder.weight(version.file());
+        }
+    }
+
+    /** Whether the page has room for one more entry, which then is its last. */
+    private boolean takes(String name, Optional<VersionId> version) {
+        overflowed |=
+                versions.size() + prefixes.size() == options.pageSize() || weight >= ListingPageBuilder.FULL_WEIGHT;
+        if (!overflowed) {
+            last = Optional.of(name);
+            lastVersion = version;
+        }
+        return !overflowed;
+    }
+}
