@@ -1,0 +1,48 @@
+package io.keplerfs.s3;
+
+import com.google.common.base.CharMatcher;
+import io.keplerfs.FileInfo;
+import java.util.Collection;
+import java.util.HexFormat;
+
+/** Translates between the {@linkplain FileInfo#tag() tags} of the store and the ETags of S3. */
+final class ETag {
+    /**
+     * Ends the ETag of a file whose MD5 nobody has computed. Clients would take its bare version for an MD5, and report damage. They
+     * do not check the ETag of a multipart object, and no real one has zero parts.
+     */
+    private static final String NO_MD5 = "-0";
+
+    private static final CharMatcher QUOTE_OR_BLANK = CharMatcher.anyOf("\" \t");
+
+    private ETag() {}
+
+    /** Without quotes. */
+    static String of(FileInfo file) {
+        return file.notes().tag().isEmpty() ? file.etag() + NO_MD5 : file.tag();
+    }
+
+    static String quoted(FileInfo file) {
+        return quoted(of(file));
+    }
+
+    static String quoted(String etag) {
+        return '"' + etag + '"';
+    }
+
+    static String unquoted(String text) {
+        return QUOTE_OR_BLANK.trimFrom(text);
+    }
+
+    /** The tag that a client means by an ETag, with or without quotes. */
+    static String toTag(String text) {
+        String etag = unquoted(text);
+        return etag.endsWith(NO_MD5) ? etag.substring(0, etag.length() - NO_MD5.length()) : etag;
+    }
+
+    /** The MD5 of the binary ETags of the parts, and their number. Each ETag must be hexadecimal. */
+    static String ofParts(Collection<String> etags) {
+        HexFormat hex = HexFormat.of();
+        return hex.formatHex(ChecksumAlgorithm.MD5.digest(hex.parseHex(String.join("", etags)))) + "-" + etags.size();
+    }
+}
