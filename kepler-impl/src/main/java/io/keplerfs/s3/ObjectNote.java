@@ -10,7 +10,10 @@ import java.util.Optional;
 enum ObjectNote {
     OWNER("s3.owner"),
     ACL("s3.acl"),
+    /** A JSON object. */
     TAGS("s3.tags"),
+    /** Present and empty once a client has set the legal hold, on or off. Until then S3 shows none. */
+    LEGAL_HOLD("s3.legal-hold"),
     /** Missing for STANDARD. */
     STORAGE_CLASS("s3.class"),
 
