@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,6 +34,14 @@ record PostForm(Map<String, String> fields) {
             "x-amz-signature",
             "x-amz-content-sha256",
             "x-amz-trailer");
+
+    /** @param fileName as the browser has sent it. Some send the whole path */
+    static PostForm of(Map<String, String> sent, String fileName) {
+        String lastName = fileName.substring(Math.max(fileName.lastIndexOf('/'), fileName.lastIndexOf('\\')) + 1);
+        Map<String, String> fields = new HashMap<>(sent);
+        fields.computeIfPresent("key", (name, key) -> key.replace("${filename}", lastName));
+        return new PostForm(Map.copyOf(fields));
+    }
 
     Optional<String> field(String name) {
         return Optional.ofNullable(fields.get(name));
