@@ -2,6 +2,9 @@ package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;

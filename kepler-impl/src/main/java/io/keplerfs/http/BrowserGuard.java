@@ -2,6 +2,10 @@ package io.keplerfs.http;
 
 import com.google.common.net.InetAddresses;
 import io.keplerfs.values.NodeAddress;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;

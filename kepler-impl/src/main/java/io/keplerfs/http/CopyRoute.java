@@ -10,11 +10,13 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.Right;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Serves {@code POST /v1/copies}: a file or a part out of stored bytes. Thread-safe, and never blocks. */
-record CopyRoute(KeplerCluster cluster, Admission admission, JoinBudget joins) {
+record CopyRoute(KeplerCluster cluster, Admission admission) {
     /** Keeps a line of the audit log short. */
     private static final int MOST_AUDITED = 10;
 
@@ -56,13 +58,13 @@ record CopyRoute(KeplerCluster cluster, Admission admission, JoinBudget joins) {
         admission.require(exchange, Right.WRITE, bucket.name(), key);
         if (!to.has("upload") && !to.has("part")) {
             exchange.then(
-                    joins.run(exchange, () -> bucket.joinAsync(key, pieces, options)),
+                    exchange.join(() -> bucket.joinAsync(key, pieces, options)),
                     file -> exchange.answer(FileUpload.reply(shown(exchange, file, options), options)));
         } else if (pieces.size() == 1) {
             PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
             int number = PartRoutes.number(AccessJson.required(to, "part"));
             exchange.then(
-                    joins.run(exchange, () -> upload.joinAsync(number, pieces.get(0), options)),
+                    exchange.join(() -> upload.joinAsync(number, pieces.get(0), options)),
                     part -> exchange.answer(Reply.json(PartRoutes.json(part))));
         } else {
             throw RefusedRequestException.invalid("a part is made of one piece, not " + pieces.size());

@@ -11,6 +11,13 @@ import io.keplerfs.access.Caller;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.web.BodyReceiver;
+import io.keplerfs.web.ConnectionBudget;
+import io.keplerfs.web.DiscardedBody;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -47,9 +54,8 @@ final class Dispatcher {
         this.cluster = gateway.cluster;
         this.admin = ClusterAdmin.of(gateway.cluster);
         this.uploads = new FileUpload(gateway);
-        JoinBudget joins = new JoinBudget();
-        this.parts = new PartRoutes(cluster, uploads, joins);
-        this.copies = new CopyRoute(cluster, gateway.admission, joins);
+        this.parts = new PartRoutes(cluster);
+        this.copies = new CopyRoute(cluster, gateway.admission);
         this.downloads = new FileDownload(gateway);
         this.browserPage = new PageRoutes(gateway);
         this.metrics = new MetricsPage(gateway);
@@ -64,17 +70,15 @@ final class Dispatcher {
      * body is so small that reading it is cheaper.
      *
      * @param notAdmitted the reason why {@link Admission} refuses the request, if it does
-     * @param roomAgain called when a large upload has room for more bytes, see {@link BodyPipe}
      */
-    BodyReceiver begin(Exchange exchange, Optional<Problem> notAdmitted, Runnable roomAgain)
-            throws RefusedRequestException {
-        int small = gateway.limits().smallBytes();
+    BodyReceiver begin(Exchange exchange, Optional<Problem> notAdmitted) throws RefusedRequestException {
+        int small = gateway.server.limits().smallBytes();
         try {
             if (notAdmitted.isPresent()) {
                 throw new RefusedRequestException(notAdmitted.get());
             }
             exchange.admitted = true;
-            return receiver(exchange, exchange.target, roomAgain);
+            return receiver(exchange, exchange.target);
         } catch (RefusedRequestException refusal) {
             boolean cheap = !HttpUtil.isTransferEncodingChunked(exchange.request())
                     && !HttpUtil.is100ContinueExpected(exchange.request())
@@ -86,15 +90,14 @@ final class Dispatcher {
         }
     }
 
-    private BodyReceiver receiver(Exchange exchange, RequestTarget target, Runnable roomAgain)
-            throws RefusedRequestException {
-        int small = gateway.limits().smallBytes();
+    private BodyReceiver receiver(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        int small = gateway.server.limits().smallBytes();
         if (BrowserGuard.isPreflight(exchange.request())) {
             return new DiscardedBody(small, () -> exchange.answer(BrowserGuard.preflight(exchange.endpoint())));
         } else if (target.endpoint() == Endpoint.FILE && is(exchange, HttpMethod.PUT)) {
-            return uploads.begin(exchange, target, roomAgain);
+            return uploads.begin(exchange, target);
         } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.PUT)) {
-            return parts.put(exchange, target, roomAgain);
+            return parts.put(exchange, target);
         } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.POST)) {
             return JsonBody.receiveLists(exchange, body -> parts.post(exchange, target, body));
         } else if (target.endpoint() == Endpoint.COPIES) {

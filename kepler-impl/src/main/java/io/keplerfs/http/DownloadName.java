@@ -1,5 +1,6 @@
 package io.keplerfs.http;
 
+import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.wire.PercentEncoding;
 import java.util.Optional;
 import java.util.regex.Pattern;

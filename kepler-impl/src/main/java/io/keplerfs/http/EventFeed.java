@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.fatal.OutOfMemory;
 import io.keplerfs.monitor.ClusterSnapshot;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.HashSet;
@@ -55,8 +57,9 @@ final class EventFeed {
 
     private void add(Exchange exchange) {
         streams.removeIf(EventStream::isClosed);
-        if (gateway.draining || streams.size() >= MOST_STREAMS) {
-            String why = gateway.draining ? "is stopping" : "serves " + MOST_STREAMS + " event streams already";
+        if (gateway.server.isClosing() || streams.size() >= MOST_STREAMS) {
+            String why =
+                    gateway.server.isClosing() ? "is stopping" : "serves " + MOST_STREAMS + " event streams already";
             exchange.refuse(Problem.unavailable("this node " + why + ". Ask another node", 5));
         } else if (exchange.isHead()) {
             exchange.answer(EventStream.head());

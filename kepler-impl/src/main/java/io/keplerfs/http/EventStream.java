@@ -3,6 +3,8 @@ package io.keplerfs.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.web.HttpConnection;
+import io.keplerfs.web.Reply;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

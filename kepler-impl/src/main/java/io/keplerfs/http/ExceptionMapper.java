@@ -8,11 +8,11 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ final class ExceptionMapper {
 
     /** @param call method and path of the request, for the log */
     Problem problem(String call, Throwable failure) {
-        Throwable outcome = unwrap(failure);
+        Throwable outcome = WebExchange.unwrap(failure);
         if (outcome instanceof RefusedRequestException refusal) {
             return refusal.problem();
         } else if (outcome instanceof KeplerException known) {
@@ -85,14 +85,6 @@ final class ExceptionMapper {
                         "Internal failure",
                         "node " + label + " failed unexpectedly. Its log has the cause under " + id)
                 .withField("correlationId", id);
-    }
-
-    private static Throwable unwrap(Throwable failure) {
-        Throwable cause = failure.getCause();
-        boolean wrapper = failure instanceof CompletionException
-                || failure instanceof ExecutionException
-                || failure instanceof UncheckedIOException;
-        return wrapper && cause != null ? unwrap(cause) : failure;
     }
 
     private static long ceilSeconds(Duration duration) {

@@ -7,17 +7,21 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.web.BodyParts;
+import io.keplerfs.web.ByteRange;
+import io.keplerfs.web.HttpDate;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RangeRequest;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
 import java.util.List;
 
-/** Serves GET and HEAD of a file. Workers read large files, because reading waits for other nodes. */
+/** Serves GET and HEAD of a file. */
 final class FileDownload {
-    /** What the stream of a file holds on its own. Whole chunks have their own share of the heap, and go back after a second. */
-    private static final int STREAM_BYTES = 64 << 10;
-
     private final GatewayContext gateway;
 
     FileDownload(GatewayContext gateway) {
@@ -85,7 +89,7 @@ final class FileDownload {
         if (!requested.partial()) {
             Reply reply = Reply.empty(HttpResponseStatus.OK);
             describe(exchange, file, reply.headers());
-            send(exchange, snapshot, reply, BodyParts.of(new ByteRange(0, file.sizeBytes())));
+            exchange.send(reply, snapshot, BodyParts.of(new ByteRange(0, file.sizeBytes())));
         } else {
             sendRanges(exchange, snapshot, requested.ranges());
         }
@@ -106,39 +110,13 @@ final class FileDownload {
         describe(exchange, file, reply.headers());
         if (ranges.size() == 1) {
             reply.headers().set(HttpHeaderNames.CONTENT_RANGE, ranges.get(0).contentRange(file.sizeBytes()));
-            send(exchange, snapshot, reply, BodyParts.of(ranges.get(0)));
+            exchange.send(reply, snapshot, BodyParts.of(ranges.get(0)));
             return;
         }
         // The time keeps the boundary out of the content: writers know the version id, but not when their file is read.
         String boundary = "kepler-" + file.etag() + "-" + Long.toHexString(gateway.nanoTime());
         reply.headers().set(HttpHeaderNames.CONTENT_TYPE, "multipart/byteranges; boundary=" + boundary);
-        send(exchange, snapshot, reply, BodyParts.multipart(boundary, ranges, contentType(file), file.sizeBytes()));
-    }
-
-    private void send(Exchange exchange, FileSnapshot snapshot, Reply head, BodyParts body)
-            throws RefusedRequestException {
-        boolean small =
-                body.parts().size() == 1 && body.length() <= gateway.limits().smallBytes();
-        Reply reply = head.withContentLength(body.length());
-        if (body.length() == 0) {
-            exchange.answer(reply);
-        } else if (small) {
-            ByteRange range = body.parts().get(0).range();
-            exchange.reserve(range.length() + chunkIdBytes(snapshot), ConnectionBudget.Need.REQUEST);
-            exchange.then(
-                    snapshot.readAsync(range.first(), (int) range.length()),
-                    bytes -> exchange.answer(reply.withBody(bytes)));
-        } else {
-            int pieceBytes = gateway.budget.isRoomy() ? GatewayLimits.PIECE_BYTES : GatewayLimits.SMALL_PIECE_BYTES;
-            long inFlightBytes = Math.min(body.length(), (long) BodyWriter.PIECES_IN_FLIGHT * pieceBytes);
-            exchange.reserve(inFlightBytes + STREAM_BYTES + chunkIdBytes(snapshot), ConnectionBudget.Need.TRANSFER);
-            gateway.readers.goOn(exchange.stream(reply, snapshot, body, pieceBytes)::run);
-        }
-    }
-
-    /** A reader holds 32 bytes for each chunk of at least a mebibyte, but one index chunk at most. */
-    private static long chunkIdBytes(FileSnapshot snapshot) {
-        return Math.min(32 * (snapshot.info().sizeBytes() >> 20), 256 << 10);
+        exchange.send(reply, snapshot, BodyParts.multipart(boundary, ranges, contentType(file), file.sizeBytes()));
     }
 
     private void describe(Exchange exchange, FileInfo file, HttpHeaders headers) throws RefusedRequestException {
@@ -161,7 +139,7 @@ final class FileDownload {
 
     /** The clock of the writer may have been ahead, but HTTP forbids a date in the future. */
     private Instant lastModified(FileInfo file) {
-        Instant now = gateway.now();
+        Instant now = gateway.server.now();
         return file.modifiedAt().isAfter(now) ? now : file.modifiedAt();
     }
 

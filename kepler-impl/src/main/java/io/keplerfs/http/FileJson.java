@@ -9,6 +9,7 @@ import io.keplerfs.ConflictPage;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListPage;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;

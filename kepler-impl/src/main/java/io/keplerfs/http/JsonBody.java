@@ -9,6 +9,12 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.web.BodyReceiver;
+import io.keplerfs.web.CollectedBody;
+import io.keplerfs.web.DiscardedBody;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.RequestText;
+import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import java.util.Collections;
@@ -29,19 +35,20 @@ final class JsonBody {
     private JsonBody() {}
 
     /** @param next gets the object on the event loop */
-    static BodyReceiver receive(Exchange exchange, Exchange.Step<JsonObject> next) throws RefusedRequestException {
+    static BodyReceiver receive(Exchange exchange, WebExchange.Step<JsonObject> next) throws RefusedRequestException {
         return receive(exchange, MAX_BYTES, next);
     }
 
     /** Receives an object that may have long lists. No body counts as an empty object. */
-    static BodyReceiver receiveLists(Exchange exchange, Exchange.Step<JsonObject> next) throws RefusedRequestException {
+    static BodyReceiver receiveLists(Exchange exchange, WebExchange.Step<JsonObject> next)
+            throws RefusedRequestException {
         return HttpUtil.isTransferEncodingChunked(exchange.request())
                         || HttpUtil.getContentLength(exchange.request(), 0L) > 0
                 ? receive(exchange, MAX_LIST_BYTES, next)
                 : new DiscardedBody(0, () -> exchange.attempt(() -> next.accept(new JsonObject())));
     }
 
-    private static BodyReceiver receive(Exchange exchange, int mostBytes, Exchange.Step<JsonObject> next)
+    private static BodyReceiver receive(Exchange exchange, int mostBytes, WebExchange.Step<JsonObject> next)
             throws RefusedRequestException {
         long length = HttpUtil.getContentLength(exchange.request(), -1L);
         if (length < 0 || length > mostBytes) {

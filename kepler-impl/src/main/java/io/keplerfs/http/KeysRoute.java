@@ -5,6 +5,9 @@ import com.google.gson.JsonObject;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
@@ -21,16 +24,18 @@ final class KeysRoute {
     /** Lists, uses or removes a secret. That waits for the disk, so a worker does it. */
     void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        gateway.workers.run(() -> change(exchange, exchange.request().method(), target.key()));
+        gateway.server.workers().run(() -> change(exchange, exchange.request().method(), target.key()));
     }
 
     void add(Exchange exchange, JsonObject body) throws RefusedRequestException {
         String secret = AccessJson.required(body, "secret");
-        gateway.workers.run(() -> exchange.attempt(() -> {
-            ClusterKeys.Key added = add(secret);
-            exchange.target = exchange.target.about("", added.fingerprint());
-            answer(exchange, Optional.of(added));
-        }));
+        gateway.server
+                .workers()
+                .run(() -> exchange.attempt(() -> {
+                    ClusterKeys.Key added = add(secret);
+                    exchange.target = exchange.target.about("", added.fingerprint());
+                    answer(exchange, Optional.of(added));
+                }));
     }
 
     private ClusterKeys.Key add(String secret) throws IOException, RefusedRequestException {

@@ -1,5 +1,7 @@
 package io.keplerfs.http;
 
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.RequestText;
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.LinkedHashMap;

@@ -4,6 +4,7 @@ import io.keplerfs.ClusterStatus;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.monitor.NodeMeasures;
 import io.keplerfs.values.Measure;
+import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -35,7 +36,7 @@ final class MetricsPage {
     private Reply page(@Nullable ClusterStatus now, @Nullable NodeHealth health) {
         StringBuilder text = new StringBuilder();
         String current = "";
-        for (Measure measure : NodeMeasures.of(gateway.ownMeasures(), gateway.measures.get(), health, now)) {
+        for (Measure measure : NodeMeasures.of(gateway.server.measures(), gateway.measures.get(), health, now)) {
             // Measures with the same name follow each other, and share one header.
             if (!measure.name().equals(current)) {
                 current = measure.name();

@@ -1,6 +1,9 @@
 package io.keplerfs.http;
 
 import io.keplerfs.access.Caller;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.regex.Pattern;
@@ -57,7 +60,8 @@ final class PageRoutes {
         StringBuilder text = new StringBuilder(
                 caller.isStranger()
                         ? "KeplerFS. Calls need an access key"
-                        : "KeplerFS " + gateway.options.version() + ", node " + gateway.options.label());
+                        : "KeplerFS " + gateway.options.version() + ", node "
+                                + gateway.server.options().label());
         text.append("\n\n");
         for (Endpoint endpoint : Endpoint.values()) {
             if (endpoint != Endpoint.NONE) {

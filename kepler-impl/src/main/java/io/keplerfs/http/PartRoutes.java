@@ -18,6 +18,12 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.web.BodyPipe;
+import io.keplerfs.web.BodyReceiver;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
@@ -27,7 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code /v1/uploads}: files that arrive in parts. Thread-safe, and never blocks. */
-record PartRoutes(KeplerCluster cluster, FileUpload files, JoinBudget joins) {
+record PartRoutes(KeplerCluster cluster) {
     private static final String UPLOAD = "upload";
     private static final String PART = "part";
     private static final int SHA256_DIGITS = 64;
@@ -53,10 +59,8 @@ record PartRoutes(KeplerCluster cluster, FileUpload files, JoinBudget joins) {
             throws RefusedRequestException {
         AccessJson.allowOnly(body, "parts", "ifNoneMatch", "ifMatch");
         Optional<List<PartChoice>> chosen = body.has("parts") ? Optional.of(choices(body)) : Optional.empty();
-        CompletableFuture<FileInfo> file = joins.run(
-                exchange,
-                () -> chosen.map(parts -> upload.completeAsync(parts, options))
-                        .orElseGet(() -> upload.completeAsync(options)));
+        CompletableFuture<FileInfo> file = exchange.join(() -> chosen.map(parts -> upload.completeAsync(parts, options))
+                .orElseGet(() -> upload.completeAsync(options)));
         // Names and options are checked by now. So only the parts can be what is invalid.
         exchange.then(
                 file.exceptionallyCompose(failure -> failedFuture(
@@ -77,13 +81,13 @@ record PartRoutes(KeplerCluster cluster, FileUpload files, JoinBudget joins) {
         return choices;
     }
 
-    BodyReceiver put(Exchange exchange, RequestTarget target, Runnable roomAgain) throws RefusedRequestException {
+    BodyReceiver put(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         PartUpload upload = upload(target);
         int number = number(target.query().text(PART).orElse(""));
         PutOptions options = OptionsParser.put(
                 exchange.headers(), target.query().without(UPLOAD).without(PART));
-        FileUpload.lengthOf(exchange);
-        BodyPipe pipe = files.pipe(exchange, roomAgain);
+        exchange.bodyLength();
+        BodyPipe pipe = exchange.newPipe();
         exchange.then(upload.putAsync(number, pipe, options), part -> exchange.answer(Reply.json(json(part))));
         return pipe;
     }

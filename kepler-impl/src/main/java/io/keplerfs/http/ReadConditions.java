@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.web.HttpDate;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.time.Instant;

@@ -1,5 +1,8 @@
 package io.keplerfs.http;
 
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.RequestText;
 import io.keplerfs.wire.BucketNames;
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpResponseStatus;

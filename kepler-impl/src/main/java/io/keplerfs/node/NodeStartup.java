@@ -12,7 +12,6 @@ import io.keplerfs.files.AsyncSemaphore;
 import io.keplerfs.files.ChunkBufferPool;
 import io.keplerfs.files.NodeContext;
 import io.keplerfs.http.GatewayAccess;
-import io.keplerfs.http.GatewayLimits;
 import io.keplerfs.http.GatewayOptions;
 import io.keplerfs.http.HttpGateway;
 import io.keplerfs.jfr.FlightEvents;
@@ -38,6 +37,9 @@ import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.view.ViewPolicy;
+import io.keplerfs.web.GatewayLimits;
+import io.keplerfs.web.WebOptions;
+import io.keplerfs.web.WebServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -350,25 +352,28 @@ final class NodeStartup {
                     OptionalLibrary.NETTY.advice());
             return 0;
         }
-        GatewayOptions gateway = new GatewayOptions(
-                options.bindHost(),
-                options.httpPort(),
-                watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
-                        .map(identity -> () -> identity.get().sharedContext()),
-                options.label(),
-                version(),
-                threads.of("http"),
-                System::nanoTime,
-                InstantSource.system(),
-                time::millis,
-                Optional.of(secrets),
-                backups::start,
-                access,
-                GatewayLimits.defaults());
-        HttpGateway started = closeStack.add(HttpGateway.start(
-                gateway, parts.cluster().forGateway(), parts.status(), monitor, () -> measures(parts, membership)));
-        gatewayMeasures = started::measures;
-        return started.port();
+        WebServer server = closeStack.add(new WebServer(
+                new WebOptions(
+                        options.bindHost(),
+                        watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
+                                .map(identity -> () -> identity.get().sharedContext()),
+                        options.label(),
+                        threads.of("http"),
+                        System::nanoTime,
+                        InstantSource.system(),
+                        GatewayLimits.defaults()),
+                monitor.traffic()));
+        gatewayMeasures = server::measures;
+        GatewayOptions gateway =
+                new GatewayOptions(version(), time::millis, Optional.of(secrets), backups::start, access);
+        return new HttpGateway(
+                        server,
+                        gateway,
+                        parts.cluster().forGateway(),
+                        parts.status(),
+                        monitor,
+                        () -> measures(parts, membership))
+                .listen(options.httpPort());
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */

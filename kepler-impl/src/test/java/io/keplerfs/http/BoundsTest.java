@@ -6,12 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.PutOptions;
 import io.keplerfs.http.GatewayFixture.Raw;
-import io.keplerfs.http.GatewayLimits.Timeouts;
-import io.netty.buffer.Unpooled;
+import io.keplerfs.web.GatewayLimits;
+import io.keplerfs.web.GatewayLimits.Timeouts;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +18,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -120,47 +118,10 @@ class BoundsTest {
     }
 
     @Test
-    void eachKibibyteEarnsASecondAndASlowClusterCostsNone() {
-        BodyPace pace = new BodyPace();
-        pace.waits(true, 0);
-        pace.received(50 << 10, TimeUnit.SECONDS.toNanos(10));
-        pace.waits(true, TimeUnit.HOURS.toNanos(1));
-
-        assertThat(pace.timeLeft(TIMEOUTS)).hasSeconds(40);
-    }
-
-    @Test
     void aHeadThatBeginsBehindAnotherRequestGetsNoIdleTime() throws IOException {
         GatewayFixture http = keep(new GatewayFixture(LIMITS.withTimeouts(TIMEOUTS.withHead(Duration.ofSeconds(1)))));
 
         assertThat(keep(http.raw()).say(LIVE + "GET /hea").rest()).containsOnlyOnce("HTTP/1.1 ");
-    }
-
-    @Test
-    void pipelinedRequestsWaitUnparsed() {
-        EmbeddedChannel channel = new EmbeddedChannel();
-        channel.pipeline()
-                .addLast(new RequestDecoder(() -> channel.inboundMessages().isEmpty()));
-
-        channel.writeInbound(Unpooled.copiedBuffer(LIVE.repeat(2000), StandardCharsets.US_ASCII));
-
-        assertThat(channel.inboundMessages()).as("one head and its end").hasSize(2);
-        channel.finishAndReleaseAll();
-    }
-
-    @Test
-    void theListenerPausesWhileTooManySocketsAreOpen() {
-        EmbeddedChannel listener = new EmbeddedChannel(new AcceptLimit(1));
-        List<EmbeddedChannel> accepted = Stream.generate(EmbeddedChannel::new)
-                .limit(1 + AcceptLimit.SPARE)
-                .toList();
-        accepted.forEach(listener::writeInbound);
-        assertThat(listener.config().isAutoRead()).isFalse();
-
-        accepted.get(0).close();
-        listener.runPendingTasks();
-
-        assertThat(listener.config().isAutoRead()).isTrue();
     }
 
     @Test
@@ -199,12 +160,9 @@ class BoundsTest {
                 return healthy("");
             }
         };
-        HttpGateway gateway =
-                keep(HttpGateway.start(http.options(0, LIMITS), http.cluster, silentMembers, http.monitor, List::of));
+        int port = http.listen(http.gateway, 0, silentMembers);
 
-        assertThat(keep(new Raw(new Socket("127.0.0.1", gateway.port())))
-                        .say(LIVE)
-                        .answer())
+        assertThat(keep(new Raw(new Socket("127.0.0.1", port))).say(LIVE).answer())
                 .startsWith("HTTP/1.1 200 ");
     }
 

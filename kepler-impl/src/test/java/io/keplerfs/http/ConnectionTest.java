@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.PutOptions;
 import io.keplerfs.http.GatewayFixture.Raw;
+import io.keplerfs.web.GatewayLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.monitor.EventLog;
+import io.keplerfs.web.GatewayLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ class EventStreamTest {
     private static final String FLOOD = "x".repeat(12 << 20);
 
     private static EventReader listen(GatewayFixture http) throws IOException {
-        return new EventReader(http.gateway.port(), GatewayFixture.ADMIN);
+        return new EventReader(http.port, GatewayFixture.ADMIN);
     }
 
     @Test

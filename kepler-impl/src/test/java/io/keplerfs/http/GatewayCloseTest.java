@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.http.GatewayFixture.Raw;
+import io.keplerfs.web.GatewayLimits;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -70,14 +70,10 @@ class GatewayCloseTest {
     @Test
     void aTakenPortIsNamed() throws IOException {
         try (GatewayFixture http = new GatewayFixture()) {
-            int port = http.gateway.port();
+            int port = http.port;
 
-            assertThatThrownBy(() -> HttpGateway.start(
-                            http.options(port, GatewayLimits.defaults()),
-                            http.cluster,
-                            asked -> CompletableFuture.completedFuture(http.health),
-                            http.monitor,
-                            List::of))
+            assertThatThrownBy(() ->
+                            http.listen(http.gateway, port, asked -> CompletableFuture.completedFuture(http.health)))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("127.0.0.1:" + port)
                     .hasMessageContaining("HTTP_PORT")

@@ -12,6 +12,9 @@ import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Measure;
+import io.keplerfs.web.GatewayLimits;
+import io.keplerfs.web.WebOptions;
+import io.keplerfs.web.WebServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +44,8 @@ final class GatewayFixture implements AutoCloseable {
     final FakeKeys keys = new FakeKeys();
     final FakeBucket bucket = cluster.bucket("box");
     final List<Thread> threads = new CopyOnWriteArrayList<>();
-    final HttpGateway gateway;
+    final WebServer gateway;
+    final int port;
     final OkHttpClient client =
             new OkHttpClient.Builder().followRedirects(false).build();
     volatile List<Measure> measures = List.of();
@@ -59,34 +63,32 @@ final class GatewayFixture implements AutoCloseable {
 
     GatewayFixture(GatewayLimits limits) throws IOException {
         cluster.buckets.put("box", bucket);
-        gateway = HttpGateway.start(
-                options(0, limits),
-                cluster,
-                asked -> CompletableFuture.completedFuture(health),
-                monitor,
-                () -> measures);
+        gateway = newServer(limits);
+        port = listen(gateway, 0, asked -> CompletableFuture.completedFuture(health));
     }
 
-    GatewayOptions options(int port, GatewayLimits limits) {
-        return new GatewayOptions(
-                "127.0.0.1",
-                port,
-                Optional.empty(),
-                "node-a",
-                "1.2.3",
-                work -> {
-                    Thread thread = new Thread(work, "kepler-node-a-http");
-                    thread.setDaemon(true);
-                    threads.add(thread);
-                    return thread;
-                },
-                System::nanoTime,
-                InstantSource.system(),
-                System::currentTimeMillis,
-                Optional.of(keys),
-                backups,
-                access(),
-                limits);
+    int listen(WebServer server, int wantedPort, HealthCheck check) throws IOException {
+        GatewayOptions options =
+                new GatewayOptions("1.2.3", System::currentTimeMillis, Optional.of(keys), backups, access());
+        return new HttpGateway(server, options, cluster, check, monitor, () -> measures).listen(wantedPort);
+    }
+
+    private WebServer newServer(GatewayLimits limits) {
+        return new WebServer(
+                new WebOptions(
+                        "127.0.0.1",
+                        Optional.empty(),
+                        "node-a",
+                        work -> {
+                            Thread thread = new Thread(work, "kepler-node-a-http");
+                            thread.setDaemon(true);
+                            threads.add(thread);
+                            return thread;
+                        },
+                        System::nanoTime,
+                        InstantSource.system(),
+                        limits),
+                monitor.traffic());
     }
 
     /** An open gateway, which also answers to the names in handwritten requests. It has no stored keys. */
@@ -109,7 +111,7 @@ final class GatewayFixture implements AutoCloseable {
     /** Starts a request of an operator to a path. */
     Request.Builder to(String path) {
         return new Request.Builder()
-                .url("http://127.0.0.1:" + gateway.port() + path)
+                .url("http://127.0.0.1:" + port + path)
                 .header("Authorization", "Bearer " + ADMIN.bearerToken());
     }
 
@@ -162,7 +164,7 @@ final class GatewayFixture implements AutoCloseable {
 
     /** Opens a connection on which a test sends any bytes. */
     Raw raw() throws IOException {
-        return new Raw(new Socket("127.0.0.1", gateway.port()));
+        return new Raw(new Socket("127.0.0.1", port));
     }
 
     record Raw(Socket socket) implements AutoCloseable {

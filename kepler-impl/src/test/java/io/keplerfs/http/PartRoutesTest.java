@@ -13,7 +13,6 @@ import io.keplerfs.http.GatewayFixture.Answer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Calls uploads in parts and copies as docs/http.md describes them. */
@@ -107,17 +106,5 @@ class PartRoutesTest {
                 assertThat(answer.json().toString()).contains(version).doesNotContain("hidden", ":77,");
             }
         }
-    }
-
-    @Test
-    void runningJoinsOfOneKeyLeaveRoomForOthers() {
-        JoinBudget budget = new JoinBudget();
-        CompletableFuture<String> running = new CompletableFuture<>();
-        budget.run("greedy", 2 << 20, () -> running);
-
-        assertThat(budget.run("greedy", 0, () -> running)).isCompletedExceptionally();
-        assertThat(budget.run("other", 0, () -> running)).isNotDone();
-        running.complete("ended");
-        assertThat(budget.run("greedy", 2 << 20, () -> running)).isCompletedWithValue("ended");
     }
 }

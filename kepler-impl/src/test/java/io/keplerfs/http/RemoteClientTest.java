@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RemoteClientTest {
     private final GatewayFixture fixture = new GatewayFixture();
     private final KeplerCluster remote = RemoteCluster.connect(
-            List.of(URI.create("http://127.0.0.1:" + fixture.gateway.port())),
+            List.of(URI.create("http://127.0.0.1:" + fixture.port)),
             GatewayFixture.ADMIN,
             RemoteClientTest::thread,
             RemoteClientTest::thread,

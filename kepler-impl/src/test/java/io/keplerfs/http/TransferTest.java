@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.http.GatewayFixture.Answer;
 import io.keplerfs.http.GatewayFixture.Raw;
+import io.keplerfs.web.BodyPipe;
+import io.keplerfs.web.GatewayLimits;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

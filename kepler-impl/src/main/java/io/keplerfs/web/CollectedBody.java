@@ -1,0 +1,52 @@
+package io.keplerfs.web;
+
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.function.Consumer;
+
+/** Collects a small request body of known length in one array. */
+public final class CollectedBody implements BodyReceiver {
+    /** First size of the array. It grows with the bytes that arrive, so that a false Content-Length costs no memory. */
+    private static final int FIRST_BYTES = 4 << 10;
+
+    private final int length;
+    private final Consumer<byte[]> complete;
+    private byte[] bytes;
+    private int filled;
+
+    /** @param length value of Content-Length, which the HTTP decoder enforces */
+    public CollectedBody(int length, Consumer<byte[]> complete) {
+        this.length = length;
+        this.complete = complete;
+        this.bytes = new byte[Math.min(length, FIRST_BYTES)];
+    }
+
+    @Override
+    public void accept(ByteBuf more) {
+        int needed = filled + more.readableBytes();
+        if (needed > bytes.length) {
+            bytes = Arrays.copyOf(bytes, Math.min(length, Math.max(needed, 2 * bytes.length)));
+        }
+        more.readBytes(bytes, filled, needed - filled);
+        filled = needed;
+    }
+
+    @Override
+    public int heldBytes() {
+        return bytes.length;
+    }
+
+    @Override
+    public void end() {
+        if (filled != length) {
+            throw new IllegalStateException("a body of " + length + " bytes ended after " + filled);
+        }
+        complete.accept(bytes);
+    }
+
+    @Override
+    public void fail(IOException reason) {
+        // The request has changed nothing yet.
+    }
+}
