@@ -32,6 +32,11 @@ public final class Policy {
         return new Policy(PolicyJson.statements(bucket, json));
     }
 
+    /** Whether the policy has no opinion on anything. */
+    public boolean isEmpty() {
+        return statements.isEmpty();
+    }
+
     /** One statement that denies outweighs all that allow. */
     public Verdict judge(Attempt attempt) {
         Verdict verdict = Verdict.NO_OPINION;

@@ -1,0 +1,83 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.Notes;
+import io.keplerfs.access.Users;
+import io.keplerfs.policy.Policy;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The settings of a bucket that say who may do what, parsed.
+ *
+ * @param owner id of a user. A bucket that was made through the native API belongs to root
+ */
+record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, PublicAccessBlock block, Policy policy) {
+    static final String OWNER = "s3.owner";
+    static final String ACL = "s3.acl";
+
+    /** An entry lives as long as the node keeps this very record of the bucket. */
+    private static final Cache<BucketSettings, BucketAccess> PARSED =
+            CacheBuilder.newBuilder().weakKeys().build();
+
+    static BucketAccess of(BucketInfo bucket) {
+        return of(bucket.name(), bucket.settings());
+    }
+
+    static BucketAccess of(String bucket, BucketSettings settings) {
+        return PARSED.asMap().computeIfAbsent(settings, unknown -> parse(bucket, settings));
+    }
+
+    static String ownerOf(BucketSettings settings) {
+        return settings.notes().getOrDefault(OWNER, Users.ROOT.id());
+    }
+
+    private static BucketAccess parse(String bucket, BucketSettings settings) {
+        Map<String, String> notes = settings.notes();
+        String owner = ownerOf(settings);
+        return new BucketAccess(
+                owner,
+                acl(Optional.ofNullable(notes.get(ACL)), owner),
+                xml(notes, "s3.ownership").map(ObjectOwnership::parse).orElse(ObjectOwnership.OBJECT_WRITER),
+                xml(notes, "s3.publicAccessBlock").map(PublicAccessBlock::parse).orElse(PublicAccessBlock.NONE),
+                Optional.ofNullable(notes.get("s3.policy"))
+                        .map(text -> Policy.parse(bucket, text))
+                        .orElse(Policy.NONE));
+    }
+
+    private static Optional<Xml> xml(Map<String, String> notes, String name) {
+        return Optional.ofNullable(notes.get(name)).map(text -> Xml.parse(text.getBytes(UTF_8)));
+    }
+
+    private static Acl acl(Optional<String> note, String owner) {
+        return note.map(Acl::fromNote).orElseGet(() -> Acl.privateTo(owner));
+    }
+
+    boolean aclsCount() {
+        return ownership != ObjectOwnership.BUCKET_OWNER_ENFORCED;
+    }
+
+    /** The owner of an object or an upload. The owner of the bucket has those whose notes name none, such as native files. */
+    String ownerOf(Notes object) {
+        return aclsCount() ? ObjectNote.OWNER.in(object).orElse(owner) : owner;
+    }
+
+    Acl aclOf(Notes object) {
+        return aclsCount() ? acl(ObjectNote.ACL.in(object), ownerOf(object)) : Acl.privateTo(owner);
+    }
+
+    /** Refuses an ACL that the settings do not let a request set. */
+    void checkNew(Acl wanted) {
+        if (!aclsCount()) {
+            throw S3Error.ACCESS_CONTROL_LIST_NOT_SUPPORTED.because(
+                    "the bucket has the ownership BucketOwnerEnforced, so it takes no ACLs");
+        } else if (block.blocksAcls() && wanted.isPublic()) {
+            throw S3Error.ACCESS_DENIED.because("the setting BlockPublicAcls of the bucket refuses a public ACL");
+        }
+    }
+}
