@@ -232,7 +232,8 @@ public interface Bucket {
 
     /**
      * Finds the current version of a file, for reading parts of it or reading it several times. When the file is replaced or
-     * deleted, reads of this version go on for a while on an embedded node, and fail on a remote client.
+     * deleted, reads of this version go on if the bucket keeps it. Otherwise they go on for a while on an embedded node, and fail on a
+     * remote client.
      *
      * @throws NotFoundException if the file does not exist
      */

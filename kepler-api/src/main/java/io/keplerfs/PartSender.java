@@ -128,7 +128,8 @@ final class PartSender {
 
     private Transfer start(PartUpload upload, int part) throws IOException {
         FileRange content = new FileRange(source, layout, part);
-        PutOptions silent = options.withProgress(ProgressListener.NONE);
+        // The notes are those of the whole file. A part keeps its hash as its tag, by which an upload is resumed.
+        PutOptions silent = options.withProgress(ProgressListener.NONE).withNotes(Notes.NONE);
         return new Transfer(
                 part, content, Waiting.withoutCallbackExecutor(upload).putAsync(part, content, silent));
     }
@@ -205,11 +206,14 @@ final class PartSender {
 
     private FileInfo complete(PartUpload upload) throws KeplerException {
         Retries retries = new Retries();
+        PutOptions first = options.notesAtEnd()
+                .map(notes -> options.withNotes(notes.get()))
+                .orElse(options);
         IndeterminateException inDoubt = null;
         while (true) {
             try {
                 return upload.complete(
-                        List.copyOf(stored.values()), inDoubt == null ? options : options.retryOf(inDoubt.version()));
+                        List.copyOf(stored.values()), inDoubt == null ? first : first.retryOf(inDoubt.version()));
             } catch (KeplerException failure) {
                 inDoubt = failure instanceof IndeterminateException maybe ? maybe : inDoubt;
                 if (!retries.pauseAfter(failure)) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What every bucket does, embedded or remote. */
-public abstract class BucketContract extends ChangesContract {
+public abstract class BucketContract extends VersionsContract {
     private static final Duration TEN_SECONDS = Duration.ofSeconds(10);
     private static final byte[] OLD = {1, 2, 3};
 

@@ -28,6 +28,7 @@ import io.keplerfs.cli.commands.ScrubCommand;
 import io.keplerfs.cli.commands.StatCommand;
 import io.keplerfs.cli.commands.StatusCommand;
 import io.keplerfs.cli.commands.UploadsCommand;
+import io.keplerfs.cli.commands.VersionsCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
@@ -105,6 +107,7 @@ public final class Kepler implements Runnable {
                         new RmCommand(environment),
                         new UploadsCommand(environment),
                         new StatCommand(environment),
+                        new VersionsCommand(environment),
                         new ConflictsCommand(environment),
                         new LockCommand(environment),
                         new GcCommand(environment),
@@ -151,11 +154,20 @@ public final class Kepler implements Runnable {
         kepler.getCommandSpec().mixinStandardHelpOptions(true);
         kepler.getSubcommands()
                 .values()
-                .forEach(command -> command.getCommandSpec()
-                        .mixinStandardHelpOptions(true)
+                .forEach(command -> withHelp(command.getCommandSpec())
                         .usageMessage()
                         .parameterListHeading("%nArguments:%n")
                         .optionListHeading("%nOptions:%n"));
+    }
+
+    /** The standard options would clash with a --version that names the version of a file. */
+    private static CommandSpec withHelp(CommandSpec command) {
+        return command.findOption("--version") == null
+                ? command.mixinStandardHelpOptions(true)
+                : command.addOption(OptionSpec.builder("-h", "--help")
+                        .usageHelp(true)
+                        .description("Show this help message and exit.")
+                        .build());
     }
 
     /**

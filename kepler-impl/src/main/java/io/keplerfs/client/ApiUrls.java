@@ -73,6 +73,18 @@ final class ApiUrls {
         return path("v1/buckets/" + checkedBucket(bucket));
     }
 
+    static HttpUrl settings(String bucket) {
+        return path("v1/buckets/" + checkedBucket(bucket) + "/settings");
+    }
+
+    static HttpUrl versions(String bucket) {
+        return path("v1/versions/" + checkedBucket(bucket));
+    }
+
+    static HttpUrl notes(String bucket, String key) {
+        return withKey("v1/notes/" + checkedBucket(bucket) + "/", key);
+    }
+
     static HttpUrl files(String bucket) {
         return path("v1/files/" + checkedBucket(bucket));
     }
@@ -126,9 +138,12 @@ final class ApiUrls {
     }
 
     static HttpUrl conflict(String bucket, String key, VersionId loser) {
-        return withKey("v1/conflicts/" + checkedBucket(bucket) + "/", key)
-                .newBuilder()
-                .addEncodedQueryParameter("version", loser.toString())
+        return withVersion(withKey("v1/conflicts/" + checkedBucket(bucket) + "/", key), loser);
+    }
+
+    static HttpUrl withVersion(HttpUrl file, VersionId version) {
+        return file.newBuilder()
+                .setEncodedQueryParameter("version", version.toString())
                 .build();
     }
 

@@ -51,7 +51,11 @@ final class Attempt {
 
     /** Whether the gateway may have received the whole request. */
     boolean mayHaveArrived() {
-        return connected && !(call != null && call.request().body() instanceof StreamBody stream && !stream.started());
+        return connected
+                && !(call != null
+                        && call.request().body() instanceof UploadBody upload
+                        && upload.content() instanceof StreamBody stream
+                        && !stream.started());
     }
 
     /** Whether the connection was opened. */

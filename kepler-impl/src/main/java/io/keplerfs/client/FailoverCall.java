@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import okhttp3.Response;
@@ -117,8 +118,9 @@ final class FailoverCall<T> {
 
     /** Handles a broken connection. Returns if a gateway can be tried. */
     private void broken(Attempt attempt, IOException cause) throws IOException {
-        if (request.http().body() instanceof UploadBody upload && upload.sourceFailure() != null) {
-            throw upload.sourceFailure();
+        if (request.http().body() instanceof UploadBody upload
+                && upload.content().sourceFailure() != null) {
+            throw Objects.requireNonNull(upload.content().sourceFailure());
         }
         boolean nothingHappened = request.write().isEmpty() || !attempt.mayHaveArrived();
         mayHaveHappened |= !nothingHappened;

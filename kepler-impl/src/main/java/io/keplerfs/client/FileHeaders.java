@@ -1,7 +1,11 @@
 package io.keplerfs.client;
 
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.NotesJson;
 import io.keplerfs.wire.PercentEncoding;
 import java.net.ProtocolException;
 import java.time.DateTimeException;
@@ -30,10 +34,25 @@ final class FileHeaders {
                     required(response, "Content-Type"),
                     metadata(response.headers()),
                     Instant.parse(required(response, "X-Kepler-Modified-At")),
-                    Optional.empty());
-        } catch (IllegalArgumentException | DateTimeException wrong) {
+                    Optional.empty(),
+                    notes(response),
+                    "true".equals(response.header("X-Kepler-Versioned")));
+        } catch (IllegalArgumentException | IllegalStateException | JsonParseException | DateTimeException wrong) {
             throw malformed(response, String.valueOf(wrong.getMessage()));
         }
+    }
+
+    /** Whether the file has notes that are too long for a header. {@link #read} gives it none. */
+    static boolean omitNotes(Response response) {
+        return NotesJson.OMITTED.equals(response.header(NotesJson.HEADER));
+    }
+
+    private static Notes notes(Response response) {
+        String json = response.header(NotesJson.HEADER);
+        return json == null || omitNotes(response)
+                ? Notes.NONE
+                : NotesJson.notes(
+                        JsonParser.parseString(PercentEncoding.decode(json)).getAsJsonObject());
     }
 
     /** Checks that a response contains exactly these bytes of this version. */

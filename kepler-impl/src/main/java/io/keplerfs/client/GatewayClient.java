@@ -166,7 +166,8 @@ final class GatewayClient implements AutoCloseable {
         GatewayRequest request;
         try {
             request = write.build();
-        } catch (InvalidRequestException refused) {
+        } catch (InvalidRequestException | RuntimeException refused) { // the application may fail to give its notes
+
             return CompletableFuture.failedFuture(refused);
         }
         VersionId version = request.write().orElseThrow();

@@ -46,6 +46,6 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     }
 
     boolean canSendAgain() {
-        return !(http.body() instanceof UploadBody upload) || upload.canSendAgain();
+        return !(http.body() instanceof UploadBody upload) || upload.content().canSendAgain();
     }
 }

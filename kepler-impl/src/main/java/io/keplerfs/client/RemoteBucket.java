@@ -33,6 +33,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import okhttp3.HttpUrl;
 
 /** Reads and writes the files of one bucket over HTTP. Thread-safe. */
 record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
@@ -113,7 +115,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
             json.addProperty("contentType", options.contentType());
             return json;
         });
-        return requests.store(what, ApiUrls::copies, RequestFactory.body(body), options);
+        return requests.post(what, ApiUrls::copies, body, options);
     }
 
     private static JsonObject json(Piece piece) {
@@ -140,20 +142,19 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     }
 
     private FileInfo send(String key, UploadBody body, PutOptions options) throws IOException {
-        return client.send(requests.put(name, key, body, options), ResponseJson::fileInfo);
+        return client.send(
+                requests.put("put " + name + "/" + key, () -> ApiUrls.file(name, key), body, options),
+                ResponseJson::fileInfo);
     }
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
-        return client.async(() -> {
-            FileInfo file = requestHead(key, options);
-            return new RemoteFileSnapshot(file, ranges(file, options), client.ordinary());
-        });
+        return file(key, options).snapshotAsync();
     }
 
     @Override
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
-        return client.async(() -> requestHead(key, options));
+        return client.async(file(key, options)::head);
     }
 
     @Override
@@ -161,12 +162,12 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         return client.async(() -> get(key));
     }
 
-    private RemoteStream.Ranges ranges(FileInfo file, GetOptions options) {
-        return (first, last) -> requests.range(file, options, first, last);
-    }
-
-    private FileInfo requestHead(String key, GetOptions options) throws IOException {
-        return client.send(requests.head(name, key, options), response -> FileHeaders.read(name, key, response));
+    RemoteFile file(String key, GetOptions options) {
+        Supplier<HttpUrl> url = () -> ApiUrls.file(name, key)
+                .newBuilder()
+                .addQueryParameter("consistency", options.consistency().word())
+                .build();
+        return new RemoteFile(name, key, url, options, requests, client);
     }
 
     /**
@@ -176,10 +177,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public FileStream open(String key, GetOptions options) throws KeplerException {
         try {
-            return client.open(requests.whole(name, key, options), response -> {
-                FileInfo file = FileHeaders.read(name, key, response);
-                return new FileStream(file, new RemoteStream(file, ranges(file, options), client, response));
-            });
+            return file(key, options).open();
         } catch (KeplerException outcome) {
             throw outcome;
         } catch (IOException impossible) { // only a put reads a stream of the caller
@@ -190,7 +188,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
         return client.write(
-                () -> requests.delete(name, key, options),
+                () -> requests.delete("delete " + name + "/" + key, () -> ApiUrls.file(name, key), options),
                 response -> "true".equals(response.header("X-Kepler-Deleted")));
     }
 
@@ -206,7 +204,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public Versions versions() {
-        throw new UnsupportedOperationException();
+        return new RemoteVersions(name, requests, client.ordinary());
     }
 
     @Override

@@ -19,11 +19,13 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.wire.NotesJson;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
@@ -116,22 +118,30 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        throw new UnsupportedOperationException();
+        return client.write(() -> requests.createBucket(name, Optional.of(settings)), ResponseJson::bucket);
     }
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        throw new UnsupportedOperationException();
+        return client.async(() -> client.send(
+                requests.harmless("describe bucket " + name, "GET", () -> ApiUrls.settings(name)),
+                ResponseJson::bucket));
     }
 
     @Override
     public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
-        throw new UnsupportedOperationException();
+        return client.write(
+                () -> requests.replace(
+                        "change bucket " + seen.name(),
+                        () -> ApiUrls.settings(seen.name()),
+                        NotesJson.etag(seen),
+                        NotesJson.of(settings)),
+                ResponseJson::bucket);
     }
 
     @Override
     public CompletableFuture<Bucket> createBucketAsync(String name) {
-        return client.write(() -> requests.createBucket(name), response -> bucket(name));
+        return client.write(() -> requests.createBucket(name, Optional.empty()), response -> bucket(name));
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
-import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
@@ -32,13 +31,14 @@ record RemoteConflicts(Bucket bucket, RequestFactory requests, GatewayClient cli
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId loser, GetOptions options) {
-        return client.async(() -> {
-            FileInfo file = client.send(
-                    requests.conflictHead(bucket.name(), key, loser, options),
-                    response -> FileHeaders.read(bucket.name(), key, response));
-            return new RemoteFileSnapshot(
-                    file, (first, last) -> requests.conflictRange(file, options, first, last), client.ordinary());
-        });
+        return new RemoteFile(
+                        bucket.name(),
+                        key,
+                        () -> ApiUrls.conflict(bucket.name(), key, loser),
+                        options,
+                        requests,
+                        client)
+                .snapshotAsync();
     }
 
     /** {@inheritDoc} If a response was lost, the second one counts. False can then mean that the first request has dropped it. */

@@ -10,28 +10,27 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads one version of a file over HTTP.
  *
- * <p>Gateways serve only the current version. After an overwrite or delete, its streams throw UnavailableException when they
- * request more bytes.
+ * <p>Once the bucket no longer has the version, its streams throw UnavailableException when they request more bytes.
  */
-record RemoteFileSnapshot(FileInfo info, RemoteStream.Ranges ranges, GatewayClient client) implements FileSnapshot {
+record RemoteFileSnapshot(FileInfo info, RemoteFile source) implements FileSnapshot {
     @Override
     public InputStream stream(long offset, long length) {
         if (offset < 0 || length < 0 || offset > info.sizeBytes() - length) {
             throw new IllegalArgumentException("the range of " + length + " bytes from byte " + offset
                     + " is not within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
         }
-        return new RemoteStream(info, ranges, client, offset, length);
+        return new RemoteStream(info, source, offset, length);
     }
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        throw new UnsupportedOperationException();
+        return source.client().async(source::parts);
     }
 
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
         InputStream content = stream(offset, length);
-        return client.async(() -> {
+        return source.client().async(() -> {
             try (content) {
                 return content.readNBytes(length);
             }

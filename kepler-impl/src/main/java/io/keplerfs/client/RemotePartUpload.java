@@ -36,7 +36,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
     public CompletableFuture<List<PartInfo>> partsAsync() {
         return client.async(() -> client.send(
                 requests.harmless("list the parts of " + this, "GET", () -> with(url(), "details", "")),
-                ResponseJson::parts));
+                response -> ResponseJson.parts(response, "details")));
     }
 
     @Override
@@ -56,7 +56,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
 
     private PartInfo send(int number, UploadBody body, PutOptions options) throws IOException {
         return client.send(
-                requests.store(
+                requests.put(
                         "put part " + number + " of " + this,
                         () -> with(url(), "part", Integer.toString(number)),
                         body,
@@ -92,9 +92,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
     }
 
     private CompletableFuture<FileInfo> completeWith(JsonObject body, PutOptions options) {
-        return client.write(
-                () -> requests.store("complete " + this, this::url, RequestFactory.body(body), options),
-                ResponseJson::fileInfo);
+        return client.write(() -> requests.post("complete " + this, this::url, body, options), ResponseJson::fileInfo);
     }
 
     @Override

@@ -25,10 +25,14 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
         JsonObject body = new JsonObject();
         layout.ifPresent(fixed -> body.addProperty("sizeBytes", fixed.sizeBytes()));
         body.addProperty("contentType", options.contentType());
+        if (!options.expires()) {
+            body.addProperty("expires", false);
+        }
+        // Notes at the end are for the completion.
+        PutOptions atBeginning = options.withNotes(options.notes());
         String what = "begin an upload of " + bucket.name() + "/" + key;
         return client.async(() -> {
-            Request begin = requests.store(
-                            what, () -> ApiUrls.upload(bucket.name(), key), RequestFactory.body(body), options)
+            Request begin = requests.post(what, () -> ApiUrls.upload(bucket.name(), key), body, atBeginning)
                     .http();
             // It is repeated like a read. An upload whose id was lost has no parts, and expires.
             return get(

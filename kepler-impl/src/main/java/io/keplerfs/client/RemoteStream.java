@@ -2,7 +2,6 @@ package io.keplerfs.client;
 
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import java.io.EOFException;
@@ -25,7 +24,7 @@ final class RemoteStream extends InputStream {
     private static final int LONGEST_READ_GAP = 256 << 10;
 
     private final FileInfo file;
-    private final Ranges ranges;
+    private final RemoteFile source;
     private final GatewayClient client;
     private final long end;
     private long position;
@@ -33,24 +32,18 @@ final class RemoteStream extends InputStream {
     private boolean closed;
     private @Nullable Response response;
 
-    /** Creates the request for the bytes {@code first} to {@code last} of this version. */
-    @FunctionalInterface
-    interface Ranges {
-        GatewayRequest of(long first, long last) throws InvalidRequestException;
-    }
-
     /** Reads {@code length} bytes from {@code offset} on. */
-    RemoteStream(FileInfo file, Ranges ranges, GatewayClient client, long offset, long length) {
+    RemoteStream(FileInfo file, RemoteFile source, long offset, long length) {
         this.file = file;
-        this.ranges = ranges;
-        this.client = client;
+        this.source = source;
+        this.client = source.client();
         this.position = offset;
         this.end = offset + length;
     }
 
     /** Reads the whole file from an open response. */
-    RemoteStream(FileInfo file, Ranges ranges, GatewayClient client, Response open) {
-        this(file, ranges, client, 0, file.sizeBytes());
+    RemoteStream(FileInfo file, RemoteFile source, Response open) {
+        this(file, source, 0, file.sizeBytes());
         this.response = open;
         if (end == 0) {
             release();
@@ -110,7 +103,7 @@ final class RemoteStream extends InputStream {
 
     private Response request() throws KeplerException {
         try {
-            GatewayRequest request = ranges.of(position, end - 1);
+            GatewayRequest request = source.range(position, end - 1);
             Response open = client.open(request, started -> {
                 FileHeaders.checkRange(file, position, end - 1, started);
                 return started;

@@ -1,9 +1,10 @@
 package io.keplerfs.client;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
-import io.keplerfs.FileInfo;
+import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
@@ -12,6 +13,7 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.NotesJson;
 import io.keplerfs.wire.PercentEncoding;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,9 +38,6 @@ import okhttp3.RequestBody;
  * same id, or tell the id to the caller.
  */
 final class RequestFactory {
-    /** From this size on the client waits for the gateway to accept the headers before it sends the body. */
-    private static final long EXPECT_FROM_BYTES = 1 << 20;
-
     /** A gateway needs up to 30 s to change the view. */
     private static final Duration VIEW_TIMEOUT = Duration.ofSeconds(40);
 
@@ -158,7 +157,7 @@ final class RequestFactory {
     }
 
     static RequestBody body(JsonObject json) {
-        return RequestBody.create(json.toString(), MediaType.get("application/json"));
+        return RequestBody.create(PercentEncoding.utf8(json.toString()), MediaType.get("application/json"));
     }
 
     GatewayRequest repair() {
@@ -204,10 +203,25 @@ final class RequestFactory {
         return read("chunk " + id, ApiUrls.chunk(id));
     }
 
-    GatewayRequest createBucket(String bucket) throws InvalidRequestException {
+    GatewayRequest createBucket(String bucket, Optional<BucketSettings> settings) throws InvalidRequestException {
         return checked(
                 "create bucket " + bucket,
-                what -> write(what, request(ApiUrls.bucket(bucket)).put(RequestBody.EMPTY)));
+                what -> write(
+                        what,
+                        request(ApiUrls.bucket(bucket))
+                                .put(settings.map(NotesJson::of)
+                                        .map(RequestFactory::body)
+                                        .orElse(RequestBody.EMPTY))));
+    }
+
+    /** Replaces what the caller has seen. It is not repeated, because the repetition of a success would look like a lost race. */
+    GatewayRequest replace(String name, Supplier<HttpUrl> url, String seenEtag, JsonObject json)
+            throws InvalidRequestException {
+        return checked(
+                name,
+                what -> writeOnce(
+                        what,
+                        request(url.get()).header("If-Match", quoted(seenEtag)).put(body(json))));
     }
 
     GatewayRequest deleteBucket(String bucket) throws InvalidRequestException {
@@ -255,7 +269,7 @@ final class RequestFactory {
                         what, request(url.get()).method(method, null).build(), PutOptions.DEFAULT_TIMEOUT));
     }
 
-    private static HttpUrl.Builder page(HttpUrl list, ListOptions options) {
+    static HttpUrl.Builder page(HttpUrl list, ListOptions options) {
         HttpUrl.Builder url = list.newBuilder();
         parameter(url, "prefix", options.prefix());
         options.delimiter().ifPresent(delimiter -> parameter(url, "delimiter", delimiter));
@@ -264,50 +278,31 @@ final class RequestFactory {
         return url;
     }
 
-    GatewayRequest head(String bucket, String key, GetOptions options) throws InvalidRequestException {
-        return checked(
-                "read " + bucket + "/" + key,
-                what -> GatewayRequest.read(
-                        what, file(bucket, key, options).head().build(), options.timeout()));
-    }
-
-    GatewayRequest whole(String bucket, String key, GetOptions options) throws InvalidRequestException {
-        return checked(
-                "read " + bucket + "/" + key,
-                what -> GatewayRequest.read(what, file(bucket, key, options).build(), options.timeout()));
-    }
-
-    /** Requests the bytes {@code first} to {@code last} of exactly this version. */
-    GatewayRequest range(FileInfo file, GetOptions options, long first, long last) throws InvalidRequestException {
-        return range(file, options, () -> file(file.bucket(), file.key(), options), first, last);
-    }
-
-    /** As {@link #range}, for the loser of a conflict. */
-    GatewayRequest conflictRange(FileInfo loser, GetOptions options, long first, long last)
+    /** A PUT of content. */
+    GatewayRequest put(String name, Supplier<HttpUrl> target, UploadBody content, PutOptions options)
             throws InvalidRequestException {
-        return range(
-                loser, options, () -> conflict(loser.bucket(), loser.key(), loser.version(), options), first, last);
+        return BodyWithNotes.isNeeded(options)
+                ? store(
+                        name,
+                        () -> target.get()
+                                .newBuilder()
+                                .addQueryParameter("notes", "after-content")
+                                .build(),
+                        new BodyWithNotes(content, options),
+                        options)
+                : store(name, target, content, options);
     }
 
-    private static GatewayRequest range(
-            FileInfo file, GetOptions options, Supplier<Request.Builder> builder, long first, long last)
+    /** A POST of JSON with the options of a put. Their notes are added to the JSON. */
+    GatewayRequest post(String name, Supplier<HttpUrl> target, JsonObject json, PutOptions options)
             throws InvalidRequestException {
-        String name = file.bucket() + "/" + file.key() + " v" + file.version();
-        return checked("read " + name + " from byte " + first, what -> {
-            Request request = builder.get()
-                    .header("Range", "bytes=" + first + "-" + last)
-                    .header("If-Match", quoted(file.etag()))
-                    .build();
-            return GatewayRequest.read(what, request, options.timeout());
-        });
+        if (BodyWithNotes.isNeeded(options)) {
+            json.add("notes", NotesJson.of(BodyWithNotes.notesOf(options)));
+        }
+        return store(name, target, checked(name, what -> body(json)), options);
     }
 
-    GatewayRequest put(String bucket, String key, UploadBody body, PutOptions options) throws InvalidRequestException {
-        return store("put " + bucket + "/" + key, () -> ApiUrls.file(bucket, key), body, options);
-    }
-
-    /** A write with the options of a put: a PUT of content, or a POST of JSON, which has a content type of its own. */
-    GatewayRequest store(String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
+    private GatewayRequest store(String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
             throws InvalidRequestException {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name + " v" + version, what -> {
@@ -318,41 +313,40 @@ final class RequestFactory {
             if (options.onlyIfAbsent()) {
                 headers.add("If-None-Match", "*");
             }
-            if (body instanceof UploadBody content
-                    && (content.contentLength() < 0 || content.contentLength() >= EXPECT_FROM_BYTES)) {
+            if (body instanceof UploadBody upload && upload.mayBeLarge()) {
                 headers.add("Expect", "100-continue");
             }
-            HttpUrl.Builder url = target.get().newBuilder();
-            parameter(url, "durability", options.durability().word());
-            return GatewayRequest.write(
-                    what,
-                    request(url, headers)
-                            .method(body instanceof UploadBody ? "PUT" : "POST", body)
-                            .build(),
-                    version,
-                    true,
-                    options.timeout());
-        });
-    }
-
-    GatewayRequest delete(String bucket, String key, DeleteOptions options) throws InvalidRequestException {
-        VersionId version = options.version().orElseGet(this::newVersion);
-        return checked("delete " + bucket + "/" + key, what -> {
-            Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
-            conditions(headers, options.ifMatch(), options.fencingToken());
-            HttpUrl.Builder url = ApiUrls.file(bucket, key).newBuilder();
-            parameter(url, "durability", options.durability().word());
-            Request request = request(url, headers).delete().build();
+            HttpUrl.Builder url =
+                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
+            options.ifNotTag().ifPresent(tag -> parameter(url, "ifNotTag", tag));
+            Request request = request(url, headers)
+                    .method(body instanceof UploadBody ? "PUT" : "POST", body)
+                    .build();
             return GatewayRequest.write(what, request, version, true, options.timeout());
         });
     }
 
-    GatewayRequest conflictHead(String bucket, String key, VersionId loser, GetOptions options)
-            throws InvalidRequestException {
-        return checked(
-                "read " + bucket + "/" + key + " v" + loser,
-                what -> GatewayRequest.read(
-                        what, conflict(bucket, key, loser, options).head().build(), options.timeout()));
+    GatewayRequest delete(String name, Supplier<HttpUrl> target, DeleteOptions options) throws InvalidRequestException {
+        VersionId version = options.version().orElseGet(this::newVersion);
+        return checked(name, what -> {
+            Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
+            conditions(headers, options.ifMatch(), options.fencingToken());
+            HttpUrl.Builder url =
+                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
+            return GatewayRequest.write(what, request(url, headers).delete().build(), version, true, options.timeout());
+        });
+    }
+
+    /** These conditions are parameters, because an older gateway refuses an unknown parameter, but ignores an unknown header. */
+    private static HttpUrl.Builder writeUrl(
+            HttpUrl target, Durability durability, boolean ifPresent, Optional<String> ifTag) {
+        HttpUrl.Builder url = target.newBuilder();
+        parameter(url, "durability", durability.word());
+        if (ifPresent) {
+            parameter(url, "ifPresent", "true");
+        }
+        ifTag.ifPresent(tag -> parameter(url, "ifTag", tag));
+        return url;
     }
 
     GatewayRequest dropConflict(String bucket, String key, VersionId loser) throws InvalidRequestException {
@@ -362,17 +356,9 @@ final class RequestFactory {
                         what, request(ApiUrls.conflict(bucket, key, loser)).delete()));
     }
 
-    private Request.Builder file(String bucket, String key, GetOptions options) {
-        HttpUrl.Builder url = ApiUrls.file(bucket, key).newBuilder();
-        parameter(url, "consistency", options.consistency().word());
-        return content(url, options);
-    }
-
-    private Request.Builder conflict(String bucket, String key, VersionId loser, GetOptions options) {
-        return content(ApiUrls.conflict(bucket, key, loser).newBuilder(), options);
-    }
-
-    private Request.Builder content(HttpUrl.Builder url, GetOptions options) {
+    /** A read of the file at this URL. */
+    Request.Builder content(HttpUrl file, GetOptions options) {
+        HttpUrl.Builder url = file.newBuilder();
         if (options.verifySha256()) {
             parameter(url, "verify", "sha256");
         }

@@ -15,7 +15,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
-import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUploadInfo;
@@ -36,6 +35,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.NotesJson;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.file.Path;
@@ -94,12 +94,12 @@ final class ResponseJson {
                 text(upload, "contentType"),
                 pairs(field(upload, "metadata").getAsJsonObject()),
                 optional(upload, "expiresAt").map(end -> Instant.parse(end.getAsString())),
-                Instant.EPOCH,
-                Notes.NONE);
+                optionalTime(upload, "begunAt"),
+                NotesJson.notes(NotesJson.object(upload, "notes")));
     }
 
-    static List<PartInfo> parts(Response response) throws IOException {
-        return parsed(response, upload -> list(upload, "details", ResponseJson::part));
+    static List<PartInfo> parts(Response response, String field) throws IOException {
+        return parsed(response, json -> list(json, field, ResponseJson::part));
     }
 
     static PartInfo part(Response response) throws IOException {
@@ -112,7 +112,7 @@ final class ResponseJson {
                 field(part, "sizeBytes").getAsLong(),
                 text(part, "tag"),
                 optional(part, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())),
-                Instant.EPOCH);
+                optionalTime(part, "modifiedAt"));
     }
 
     static ChangePage changePage(Response response) throws IOException {
@@ -148,12 +148,18 @@ final class ResponseJson {
     }
 
     static List<BucketInfo> buckets(Response response) throws IOException {
-        return parsed(
-                response,
-                answer -> list(
-                        answer,
-                        "buckets",
-                        bucket -> new BucketInfo(text(bucket, "name"), Instant.parse(text(bucket, "createdAt")))));
+        return parsed(response, answer -> list(answer, "buckets", ResponseJson::bucket));
+    }
+
+    static BucketInfo bucket(Response response) throws IOException {
+        return parsed(response, ResponseJson::bucket);
+    }
+
+    private static BucketInfo bucket(JsonObject bucket) {
+        return new BucketInfo(
+                text(bucket, "name"),
+                Instant.parse(text(bucket, "createdAt")),
+                NotesJson.settings(NotesJson.object(bucket, "settings")));
     }
 
     static ClusterStatus status(Response response) throws IOException {
@@ -285,7 +291,7 @@ final class ResponseJson {
                                 Instant.parse(text(need, "since")))));
     }
 
-    private static FileInfo fileInfo(JsonObject file) {
+    static FileInfo fileInfo(JsonObject file) {
         return new FileInfo(
                 text(file, "bucket"),
                 text(file, "key"),
@@ -294,7 +300,9 @@ final class ResponseJson {
                 text(file, "contentType"),
                 pairs(field(file, "metadata").getAsJsonObject()),
                 Instant.parse(text(file, "modifiedAt")),
-                optional(file, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())));
+                optional(file, "receipt").map(receipt -> receipt(receipt.getAsJsonObject())),
+                NotesJson.notes(NotesJson.object(file, "notes")),
+                NotesJson.truth(file, "versioned"));
     }
 
     private static Receipt receipt(JsonObject receipt) {
@@ -387,7 +395,14 @@ final class ResponseJson {
         return values;
     }
 
-    private static List<String> texts(JsonObject object, String name) {
+    /** For times that older gateways do not send. */
+    private static Instant optionalTime(JsonObject object, String name) {
+        return optional(object, name)
+                .map(time -> Instant.parse(time.getAsString()))
+                .orElse(Instant.EPOCH);
+    }
+
+    static List<String> texts(JsonObject object, String name) {
         JsonArray array = field(object, name).getAsJsonArray();
         List<String> texts = new ArrayList<>(array.size());
         array.forEach(element -> texts.add(element.getAsString()));

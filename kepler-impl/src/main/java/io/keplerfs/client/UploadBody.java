@@ -11,6 +11,9 @@ abstract class UploadBody extends RequestBody {
     /** Bytes that are read and sent at once. Progress is reported after each slice. */
     static final int SLICE_BYTES = 64 * 1024;
 
+    /** From this size on the client waits for the gateway to accept the headers before it sends the body. */
+    private static final long LARGE_BYTES = 1 << 20;
+
     private @Nullable IOException sourceFailure;
 
     /** Always null. The client sets the content type as a header, because OkHttp would refuse one that it cannot parse. */
@@ -23,6 +26,16 @@ abstract class UploadBody extends RequestBody {
     @Override
     public long contentLength() {
         return -1;
+    }
+
+    /** The part of this body that reads the caller's bytes. */
+    UploadBody content() {
+        return this;
+    }
+
+    final boolean mayBeLarge() {
+        long length = content().contentLength();
+        return length < 0 || length >= LARGE_BYTES;
     }
 
     /** True if the content can be sent from its start. */

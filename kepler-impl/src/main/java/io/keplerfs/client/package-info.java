@@ -2,7 +2,7 @@
  * Uses a cluster from another process, through the HTTP gateways of its nodes.
  *
  * <pre>
- * call:      RemoteCluster, RemoteBucket, ... → RequestFactory (ApiUrls, FileHeaders, UploadBody) → GatewayRequest
+ * call:      RemoteCluster, RemoteBucket, RemoteFile, ... → RequestFactory (ApiUrls, FileHeaders, UploadBody) → GatewayRequest
  * sending:   GatewayClient (threads of async calls) → FailoverCall → GatewaySelector (which gateway is next)
  *            → Attempt → Connections → OkHttp
  * response:  ResponseJson, FileHeaders, RemoteStream (content), ProblemResponse → exception of the API

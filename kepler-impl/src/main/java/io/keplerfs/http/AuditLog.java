@@ -41,7 +41,9 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
                 .permission(exchange.request().method().name())
                 .orElse(Permission.PUBLIC)) {
             case OPERATE, BUCKETS -> true;
-            case WRITE -> access.settings().auditWrites();
+            case WRITE ->
+                exchange.target.query().text("overrideHold").isPresent()
+                        || access.settings().auditWrites();
             case ANY_KEY ->
                 exchange.endpoint() == Endpoint.COPIES && access.settings().auditWrites();
             case PUBLIC, OPTIONAL_KEY, READ -> false;

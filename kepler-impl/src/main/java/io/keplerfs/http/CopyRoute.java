@@ -21,7 +21,7 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
     private static final int MOST_AUDITED = 10;
 
     void serve(Exchange exchange, JsonObject body) throws RefusedRequestException {
-        AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch");
+        AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch", "notes");
         PutOptions options = OptionsParser.put(exchange.headers(), exchange.target.query(), body);
         List<Piece> pieces = new ArrayList<>();
         for (JsonObject from : JsonBody.objects(body, "from")) {
@@ -37,7 +37,11 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
                 .distinct()
                 .limit(MOST_AUDITED)
                 .toList();
-        write(exchange, pieces, to, options);
+        write(
+                exchange,
+                pieces,
+                to,
+                new NoteRights(exchange.caller, AccessJson.required(to, "bucket")).withNotes(options, body));
     }
 
     private static Piece piece(JsonObject from) throws RefusedRequestException {
@@ -59,7 +63,7 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
         if (!to.has("upload") && !to.has("part")) {
             exchange.then(
                     exchange.join(() -> bucket.joinAsync(key, pieces, options)),
-                    file -> exchange.answer(FileUpload.reply(shown(exchange, file, options), options)));
+                    file -> exchange.answer(FileUpload.reply(exchange, shown(exchange, file, options), options)));
         } else if (pieces.size() == 1) {
             PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
             int number = PartRoutes.number(AccessJson.required(to, "part"));

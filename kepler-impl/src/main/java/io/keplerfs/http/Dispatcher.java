@@ -1,16 +1,14 @@
 package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
-import io.keplerfs.BucketInfo;
 import io.keplerfs.Consistency;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
-import io.keplerfs.access.Caller;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.admin.Right;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.web.BodyReceiver;
 import io.keplerfs.web.ConnectionBudget;
 import io.keplerfs.web.DiscardedBody;
@@ -18,11 +16,9 @@ import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
-import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -31,6 +27,9 @@ import java.util.function.Predicate;
 final class Dispatcher {
     private static final Set<Endpoint> TAKE_JSON =
             Set.of(Endpoint.KEYS, Endpoint.ACCESS_KEYS, Endpoint.ACCESS_KEY, Endpoint.LINKS);
+
+    private static final Set<Endpoint> TAKE_LONG_JSON =
+            Set.of(Endpoint.UPLOAD, Endpoint.COPIES, Endpoint.BUCKET, Endpoint.SETTINGS, Endpoint.NOTES);
 
     /** Memory for the answers of the owners about one chunk. */
     private static final long COPIES_BYTES_PER_CHUNK = 512;
@@ -41,6 +40,8 @@ final class Dispatcher {
     private final FileUpload uploads;
     private final PartRoutes parts;
     private final CopyRoute copies;
+    private final BucketRoutes buckets;
+    private final VersionRoutes versions;
     private final FileDownload downloads;
     private final PageRoutes browserPage;
     private final MetricsPage metrics;
@@ -56,6 +57,8 @@ final class Dispatcher {
         this.uploads = new FileUpload(gateway);
         this.parts = new PartRoutes(cluster);
         this.copies = new CopyRoute(cluster, gateway.admission);
+        this.buckets = new BucketRoutes(cluster);
+        this.versions = new VersionRoutes(cluster, gateway.admission);
         this.downloads = new FileDownload(gateway);
         this.browserPage = new PageRoutes(gateway);
         this.metrics = new MetricsPage(gateway);
@@ -98,10 +101,9 @@ final class Dispatcher {
             return uploads.begin(exchange, target);
         } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.PUT)) {
             return parts.put(exchange, target);
-        } else if (target.endpoint() == Endpoint.UPLOAD && is(exchange, HttpMethod.POST)) {
-            return JsonBody.receiveLists(exchange, body -> parts.post(exchange, target, body));
-        } else if (target.endpoint() == Endpoint.COPIES) {
-            return JsonBody.receiveLists(exchange, body -> copies.serve(exchange, body));
+        } else if (TAKE_LONG_JSON.contains(target.endpoint())
+                && (is(exchange, HttpMethod.POST) || is(exchange, HttpMethod.PUT))) {
+            return JsonBody.receiveLists(exchange, body -> serveJson(exchange, body));
         } else if (TAKE_JSON.contains(target.endpoint())
                 && (is(exchange, HttpMethod.POST) || is(exchange, HttpMethod.PATCH))) {
             target.query().allowOnly();
@@ -112,6 +114,11 @@ final class Dispatcher {
 
     private void serveJson(Exchange exchange, JsonObject body) throws RefusedRequestException, KeplerException {
         switch (exchange.endpoint()) {
+            case UPLOAD -> parts.post(exchange, exchange.target, body);
+            case COPIES -> copies.serve(exchange, body);
+            case BUCKET -> buckets.create(exchange, exchange.target, body);
+            case SETTINGS -> buckets.replaceSettings(exchange, exchange.target, body);
+            case NOTES -> versions.replaceNotes(exchange, exchange.target, body);
             case KEYS -> keys.add(exchange, body);
             case ACCESS_KEYS -> access.create(exchange, body);
             case ACCESS_KEY -> access.change(exchange, body);
@@ -129,12 +136,11 @@ final class Dispatcher {
             case CHANGES -> changes(exchange, target);
             case CONFLICTS -> conflicts(exchange, target);
             case CONFLICT -> conflict(exchange, target);
-            case BUCKET -> bucket(exchange, target);
-            case BUCKETS -> {
-                target.query().allowOnly();
-                exchange.then(
-                        cluster.bucketsAsync(), found -> ok(exchange, Json.buckets(readable(exchange.caller, found))));
-            }
+            case VERSIONS -> versions.list(exchange, target, page(target.query()));
+            case NOTES -> versions.notes(exchange, target);
+            case BUCKET -> buckets.delete(exchange, target);
+            case SETTINGS -> buckets.settings(exchange, target);
+            case BUCKETS -> buckets.list(exchange, target);
             case CLUSTER -> {
                 target.query().allowOnly();
                 exchange.then(cluster.statusAsync(), status -> ok(exchange, Json.status(status)));
@@ -174,21 +180,18 @@ final class Dispatcher {
         }
     }
 
-    private static List<BucketInfo> readable(Caller caller, List<BucketInfo> buckets) {
-        return buckets.stream()
-                .filter(bucket -> caller.rights().allows(Right.READ, bucket.name()))
-                .toList();
-    }
-
     private void file(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        Optional<VersionId> version = VersionRoutes.version(target.query());
         if (!is(exchange, HttpMethod.DELETE)) {
-            downloads.serve(exchange, target);
-            return;
+            downloads.serve(exchange, target, version);
+        } else if (version.isPresent()) {
+            versions.delete(exchange, target, version.get());
+        } else {
+            exchange.then(
+                    cluster.bucket(target.bucket())
+                            .deleteAsync(target.key(), OptionsParser.delete(exchange.headers(), target.query())),
+                    existed -> deleted(exchange, existed));
         }
-        exchange.then(
-                cluster.bucket(target.bucket())
-                        .deleteAsync(target.key(), OptionsParser.delete(exchange.headers(), target.query())),
-                existed -> deleted(exchange, existed));
     }
 
     private void chunks(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -239,7 +242,7 @@ final class Dispatcher {
         ListOptions options = page(query);
         exchange.then(
                 cluster.bucket(target.bucket()).conflicts().listPageAsync(options),
-                page -> exchange.answer(FileJson.conflicts(page)));
+                page -> exchange.answer(new FileJson(exchange.caller).conflicts(page)));
     }
 
     private void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -249,7 +252,8 @@ final class Dispatcher {
                 page(query).withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
         options = query.text("delimiter").map(options::withDelimiter).orElse(options);
         exchange.then(
-                cluster.bucket(target.bucket()).listPageAsync(options), page -> exchange.answer(FileJson.page(page)));
+                cluster.bucket(target.bucket()).listPageAsync(options),
+                page -> exchange.answer(new FileJson(exchange.caller).page(page)));
     }
 
     private static ListOptions page(QueryParameters query) throws RefusedRequestException {
@@ -261,23 +265,6 @@ final class Dispatcher {
     private static int limit(QueryParameters query) throws RefusedRequestException {
         int most = ListOptions.MAX_PAGE_SIZE;
         return query.value("limit", most, text -> (int) RequestText.number(text, 1, most));
-    }
-
-    private void bucket(Exchange exchange, RequestTarget target) throws RefusedRequestException {
-        target.query().allowOnly();
-        if (is(exchange, HttpMethod.DELETE)) {
-            exchange.then(
-                    cluster.deleteBucketAsync(target.bucket()),
-                    done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
-            return;
-        }
-        exchange.then(cluster.createBucketAsync(target.bucket()), bucket -> {
-            JsonObject json = new JsonObject();
-            json.addProperty("name", bucket.name());
-            Reply reply = Reply.json(HttpResponseStatus.CREATED, json);
-            reply.headers().set(HttpHeaderNames.LOCATION, "/v1/files/" + bucket.name());
-            exchange.answer(reply);
-        });
     }
 
     private void health(Exchange exchange, boolean withRedundant, Predicate<NodeHealth> healthy) {

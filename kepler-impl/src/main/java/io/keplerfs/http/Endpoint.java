@@ -23,8 +23,11 @@ enum Endpoint {
     METRICS("/metrics", Map.of("GET", ANY_KEY)),
     BUCKETS("/v1/buckets", Map.of("GET", ANY_KEY)),
     BUCKET("/v1/buckets/{bucket}", Map.of("PUT", Permission.BUCKETS, "DELETE", Permission.BUCKETS)),
+    SETTINGS("/v1/buckets/{bucket}/settings", Map.of("GET", READ, "PUT", Permission.BUCKETS)),
     LISTING("/v1/files/{bucket}", Map.of("GET", READ)),
     FILE("/v1/files/{bucket}/{key}", Map.of("GET", READ, "PUT", WRITE, "DELETE", WRITE)),
+    VERSIONS("/v1/versions/{bucket}", Map.of("GET", READ)),
+    NOTES("/v1/notes/{bucket}/{key}", Map.of("GET", READ, "PUT", WRITE)),
     UPLOADS("/v1/uploads/{bucket}", Map.of("GET", READ)),
     UPLOAD("/v1/uploads/{bucket}/{key}", Map.of("GET", WRITE, "PUT", WRITE, "POST", WRITE, "DELETE", WRITE)),
     /** The buckets are in the body, so the route checks the rights to read and to write. */

@@ -1,12 +1,15 @@
 package io.keplerfs.http;
 
 import com.google.common.base.CharMatcher;
+import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
-import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.web.BodyParts;
 import io.keplerfs.web.ByteRange;
 import io.keplerfs.web.HttpDate;
@@ -14,50 +17,72 @@ import io.keplerfs.web.Problem;
 import io.keplerfs.web.RangeRequest;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
+import io.keplerfs.wire.NotesJson;
+import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** Serves GET and HEAD of a file. */
 final class FileDownload {
+    /** Proxies allow as little as 4 KiB for all headers of a response. */
+    private static final int MAX_NOTES_HEADER = 1 << 10;
+
+    private static final String SHOW = "show";
+
     private final GatewayContext gateway;
 
     FileDownload(GatewayContext gateway) {
         this.gateway = gateway;
     }
 
-    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+    /** @param version empty for the current one */
+    void serve(Exchange exchange, RequestTarget target, Optional<VersionId> version) throws RefusedRequestException {
         QueryParameters query = target.query();
-        query.allowOnly("consistency", "verify", DownloadName.PARAMETER);
+        query.allowOnly("version", "consistency", "verify", SHOW, DownloadName.PARAMETER);
         GetOptions options = OptionsParser.get(exchange.headers(), query)
                 .withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
+        Bucket bucket = gateway.cluster.bucket(target.bucket());
+        SignedLink link = exchange.link;
         exchange.then(
-                gateway.cluster.bucket(target.bucket()).snapshotAsync(target.key(), options),
-                snapshot -> respond(exchange, snapshot));
+                (link == null ? version : link.version())
+                        .map(id -> bucket.versions().snapshotAsync(target.key(), id, options))
+                        .orElseGet(() -> bucket.snapshotAsync(target.key(), options)),
+                snapshot -> show(exchange, snapshot));
     }
 
     /** Serves the losing version of a conflict. */
     void serveConflict(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
-        query.allowOnly("version", "verify");
+        query.allowOnly("version", "verify", SHOW);
         GetOptions options = OptionsParser.get(exchange.headers(), query);
         exchange.then(
                 gateway.cluster
                         .bucket(target.bucket())
                         .conflicts()
                         .snapshotAsync(target.key(), OptionsParser.loser(query), options),
-                snapshot -> respond(exchange, snapshot));
+                snapshot -> show(exchange, snapshot));
+    }
+
+    private void show(Exchange exchange, FileSnapshot snapshot) throws RefusedRequestException {
+        switch (exchange.target.query().text(SHOW).orElse("content")) {
+            case "content" -> respond(exchange, snapshot);
+            case "info" -> exchange.answer(new FileJson(exchange.caller).file(HttpResponseStatus.OK, snapshot.info()));
+            case "parts" ->
+                exchange.then(snapshot.partsAsync(), parts -> {
+                    JsonObject json = new JsonObject();
+                    json.add("parts", Json.array(parts, PartRoutes::json));
+                    exchange.answer(Reply.json(json));
+                });
+            default -> throw RefusedRequestException.invalid("the parameter show must be content, info or parts");
+        }
     }
 
     private void respond(Exchange exchange, FileSnapshot snapshot) throws RefusedRequestException {
         FileInfo file = snapshot.info();
-        SignedLink link = exchange.link;
-        if (link != null && !link.version().orElse(file.version()).equals(file.version())) {
-            exchange.fail(new NotFoundException("this link is for a version that was replaced. Ask for a new link"));
-            return;
-        }
         ReadConditions conditions = new ReadConditions(exchange.headers(), file);
         switch (conditions.verdict()) {
             case FAILED ->
@@ -128,6 +153,15 @@ final class FileDownload {
         // A stored web page must not run with the origin of this node.
         headers.set("Content-Security-Policy", "sandbox");
         MetadataHeaders.write(file.metadata(), headers);
+        if (file.versioned()) {
+            headers.set("X-Kepler-Versioned", "true");
+        }
+        Notes notes = new NoteRights(exchange.caller, file.bucket()).shown(file.notes());
+        if (exchange.link == null && !notes.equals(Notes.NONE)) {
+            String json =
+                    PercentEncoding.HEADER_VALUE.encode(NotesJson.of(notes).toString());
+            headers.set(NotesJson.HEADER, json.length() <= MAX_NOTES_HEADER ? json : NotesJson.OMITTED);
+        }
     }
 
     private void validators(FileInfo file, HttpHeaders headers) {

@@ -8,6 +8,7 @@ import io.keplerfs.web.BodyReceiver;
 import io.keplerfs.web.CollectedBody;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
+import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
@@ -20,26 +21,26 @@ final class FileUpload {
     }
 
     BodyReceiver begin(Exchange exchange, RequestTarget target) throws RefusedRequestException {
-        PutOptions options = OptionsParser.put(exchange.headers(), target.query());
+        PutOptions options =
+                OptionsParser.put(exchange.headers(), target.query().without(NotesAfterContent.PARAMETER));
         Bucket bucket = gateway.cluster.bucket(target.bucket());
+        WebExchange.Step<FileInfo> answer = written -> exchange.answer(reply(exchange, written, options));
         long length = exchange.bodyLength();
-        if (length >= 0 && length <= gateway.server.limits().smallBytes()) {
+        if (length >= 0
+                && length <= gateway.server.limits().smallBytes()
+                && !NotesAfterContent.isAskedFor(target.query())) {
             return new CollectedBody(
-                    (int) length,
-                    content -> exchange.then(
-                            bucket.putAsync(target.key(), content, options),
-                            written -> exchange.answer(reply(written, options))));
+                    (int) length, content -> exchange.then(bucket.putAsync(target.key(), content, options), answer));
         }
         BodyPipe pipe = exchange.newPipe();
-        exchange.then(
-                bucket.putAsync(target.key(), pipe, options), written -> exchange.answer(reply(written, options)));
-        return pipe;
+        return NotesAfterContent.ifAskedFor(
+                exchange, pipe, options, all -> exchange.then(bucket.putAsync(target.key(), pipe, all), answer));
     }
 
     /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
-    static Reply reply(FileInfo written, PutOptions options) {
+    static Reply reply(Exchange exchange, FileInfo written, PutOptions options) {
         HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
-        Reply reply = FileJson.file(status, written);
+        Reply reply = new FileJson(exchange.caller).file(status, written);
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));
         return reply;
     }

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
@@ -13,6 +14,7 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.wire.NotesJson;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -64,10 +66,13 @@ final class Json {
         return json;
     }
 
-    private static JsonObject bucket(BucketInfo bucket) {
+    static JsonObject bucket(BucketInfo bucket) {
         JsonObject json = new JsonObject();
         json.addProperty("name", bucket.name());
         json.addProperty("createdAt", time(bucket.createdAt()));
+        if (!bucket.settings().equals(BucketSettings.DEFAULTS)) {
+            json.add("settings", NotesJson.of(bucket.settings()));
+        }
         return json;
     }
 

@@ -8,6 +8,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.web.BodyReceiver;
 import io.keplerfs.web.CollectedBody;
@@ -17,6 +18,8 @@ import io.keplerfs.web.RequestText;
 import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
+import java.io.IOException;
+import java.io.StringReader;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +29,7 @@ final class JsonBody {
     /** Enough for all rights of a key, or for the escaped name of a file. */
     private static final int MAX_BYTES = 16 << 10;
 
-    /** Enough to choose 10,000 parts. */
+    /** Enough to choose 10,000 parts, or for the settings of a bucket. */
     private static final int MAX_LIST_BYTES = 1 << 20;
 
     /** A parsed value takes a hundred bytes of memory, however short its text is. */
@@ -62,15 +65,36 @@ final class JsonBody {
         return new CollectedBody((int) length, content -> exchange.attempt(() -> next.accept(parse(content))));
     }
 
-    private static JsonObject parse(byte[] content) throws RefusedRequestException {
+    static JsonObject parse(byte[] content) throws RefusedRequestException {
         String text = new String(content, UTF_8);
-        if (CharMatcher.anyOf(",[{").countIn(text) > MAX_VALUES) {
+        if (CharMatcher.anyOf(",[{").countIn(text) > MAX_VALUES && !isStrictAndSmall(text)) {
             throw RefusedRequestException.invalid("the body has more than " + MAX_VALUES + " values");
         }
         try {
             return JsonParser.parseString(text).getAsJsonObject();
         } catch (JsonParseException | IllegalStateException malformed) {
             throw RefusedRequestException.invalid("the body is not a JSON object");
+        }
+    }
+
+    /** Counts exactly, because the commas may be inside texts. Notes can hold documents of their own. */
+    private static boolean isStrictAndSmall(String json) {
+        try (JsonReader reader = new JsonReader(new StringReader(json))) {
+            for (int tokens = 0; tokens <= MAX_VALUES; tokens++) {
+                switch (reader.peek()) {
+                    case END_DOCUMENT -> {
+                        return true;
+                    }
+                    case BEGIN_ARRAY -> reader.beginArray();
+                    case END_ARRAY -> reader.endArray();
+                    case BEGIN_OBJECT -> reader.beginObject();
+                    case END_OBJECT -> reader.endObject();
+                    default -> reader.skipValue();
+                }
+            }
+            return false;
+        } catch (IOException malformed) {
+            return false;
         }
     }
 

@@ -32,6 +32,9 @@ final class OptionsParser {
     static final String FENCING_HEADER = "X-Kepler-Fencing-Token";
     static final String TIMEOUT_HEADER = "X-Kepler-Timeout-Millis";
 
+    private static final String IF_PRESENT = "ifPresent";
+    private static final String IF_TAG = "ifTag";
+
     /** One hour, so that no request waits forever. */
     private static final int MAX_TIMEOUT_MILLIS = 3_600_000;
 
@@ -42,7 +45,7 @@ final class OptionsParser {
     private OptionsParser() {}
 
     static PutOptions put(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
-        query.allowOnly("durability");
+        query.allowOnly("durability", IF_PRESENT, IF_TAG, "ifNotTag");
         refuseEncodings(headers);
         refuseDates(headers);
         PutOptions options = withCondition(PutOptions.defaults(), headers)
@@ -50,6 +53,9 @@ final class OptionsParser {
                 .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
                 .withMetadata(MetadataHeaders.read(headers));
         options = withVersion(options, headers, options::withVersion, options::retryOf);
+        options = query.value(IF_PRESENT, false, OptionsParser::truth) ? options.withIfPresent() : options;
+        options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
+        options = query.text("ifNotTag").map(options::withIfNotTag).orElse(options);
         options = contentType(headers).map(options::withContentType).orElse(options);
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
     }
@@ -70,7 +76,7 @@ final class OptionsParser {
     }
 
     static DeleteOptions delete(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
-        query.allowOnly("durability");
+        query.allowOnly("durability", IF_PRESENT, IF_TAG);
         refuseDates(headers);
         if (headers.contains(HttpHeaderNames.IF_NONE_MATCH)) {
             throw RefusedRequestException.invalid(
@@ -81,6 +87,8 @@ final class OptionsParser {
                 .withTimeout(timeout(headers));
         options = withVersion(options, headers, options::withVersion, options::retryOf);
         options = ifMatch(headers).map(options::withIfMatch).orElse(options);
+        options = query.value(IF_PRESENT, false, OptionsParser::truth) ? options.withIfPresent() : options;
+        options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
     }
 
@@ -113,6 +121,13 @@ final class OptionsParser {
         return options.withIfAbsent();
     }
 
+    /** For a call that replaces what the caller has read before. */
+    static String requiredIfMatch(HttpHeaders headers) throws RefusedRequestException {
+        return ifMatch(headers)
+                .orElseThrow(() -> RefusedRequestException.invalid(
+                        "this call needs If-Match with the ETag that a GET of the same path has returned"));
+    }
+
     private static Optional<String> ifMatch(HttpHeaders headers) throws RefusedRequestException {
         List<String> values = headers.getAll(HttpHeaderNames.IF_MATCH);
         if (values.isEmpty()) {
@@ -137,8 +152,8 @@ final class OptionsParser {
     private static <O> O withVersion(
             O options, HttpHeaders headers, Function<VersionId, O> newWrite, Function<VersionId, O> retry)
             throws RefusedRequestException {
-        boolean first = single(headers, FIRST_ATTEMPT_HEADER, OptionsParser::firstAttempt)
-                .orElse(false);
+        boolean first =
+                single(headers, FIRST_ATTEMPT_HEADER, OptionsParser::truth).orElse(false);
         Optional<O> version =
                 single(headers, VERSION_HEADER, text -> (first ? newWrite : retry).apply(VersionId.parse(text)));
         if (first && version.isEmpty()) {
@@ -147,7 +162,7 @@ final class OptionsParser {
         return version.orElse(options);
     }
 
-    private static boolean firstAttempt(String text) {
+    static boolean truth(String text) {
         if (!text.equals("true") && !text.equals("false")) {
             throw new IllegalArgumentException("true or false is needed, not '" + text + "'");
         }

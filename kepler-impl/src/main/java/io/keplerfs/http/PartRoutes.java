@@ -10,6 +10,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
@@ -24,6 +25,7 @@ import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
+import io.keplerfs.wire.NotesJson;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
@@ -40,24 +42,27 @@ record PartRoutes(KeplerCluster cluster) {
 
     /** Begins an upload, or completes the one that the request names. */
     void post(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
-        PutOptions options =
-                OptionsParser.put(exchange.headers(), target.query().without(UPLOAD), body);
+        PutOptions options = new NoteRights(exchange.caller, target.bucket())
+                .withNotes(OptionsParser.put(exchange.headers(), target.query().without(UPLOAD), body), body);
         if (options.durability() == Durability.FAST) {
             throw RefusedRequestException.invalid("an upload in parts cannot be fast. Use durability quorum or all");
         } else if (target.query().text(UPLOAD).isPresent()) {
             complete(exchange, upload(target), body, options);
             return;
         }
-        AccessJson.allowOnly(body, "sizeBytes", "contentType", "ifNoneMatch", "ifMatch");
+        AccessJson.allowOnly(body, "sizeBytes", "contentType", "ifNoneMatch", "ifMatch", "notes", "expires");
+        boolean expires = !body.has("expires") || NotesJson.truth(body, "expires");
         Optional<PartLayout> layout = JsonBody.number(body, "sizeBytes").map(PartLayout::new);
         exchange.then(
-                uploads(target).beginAsync(target.key(), layout, options).thenCompose(PartUpload::infoAsync),
-                begun -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, json(begun))));
+                uploads(target)
+                        .beginAsync(target.key(), layout, expires ? options : options.withoutExpiry())
+                        .thenCompose(PartUpload::infoAsync),
+                begun -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, json(exchange, begun))));
     }
 
     private void complete(Exchange exchange, PartUpload upload, JsonObject body, PutOptions options)
             throws RefusedRequestException {
-        AccessJson.allowOnly(body, "parts", "ifNoneMatch", "ifMatch");
+        AccessJson.allowOnly(body, "parts", "ifNoneMatch", "ifMatch", "notes");
         Optional<List<PartChoice>> chosen = body.has("parts") ? Optional.of(choices(body)) : Optional.empty();
         CompletableFuture<FileInfo> file = exchange.join(() -> chosen.map(parts -> upload.completeAsync(parts, options))
                 .orElseGet(() -> upload.completeAsync(options)));
@@ -65,7 +70,7 @@ record PartRoutes(KeplerCluster cluster) {
         exchange.then(
                 file.exceptionallyCompose(failure -> failedFuture(
                         failure.getCause() instanceof InvalidRequestException parts ? missing(parts) : failure)),
-                written -> exchange.answer(FileUpload.reply(written, PutOptions.defaults())));
+                written -> exchange.answer(FileUpload.reply(exchange, written, PutOptions.defaults())));
     }
 
     private static RefusedRequestException missing(InvalidRequestException parts) {
@@ -85,11 +90,15 @@ record PartRoutes(KeplerCluster cluster) {
         PartUpload upload = upload(target);
         int number = number(target.query().text(PART).orElse(""));
         PutOptions options = OptionsParser.put(
-                exchange.headers(), target.query().without(UPLOAD).without(PART));
+                exchange.headers(), target.query().without(UPLOAD).without(PART).without(NotesAfterContent.PARAMETER));
         exchange.bodyLength();
         BodyPipe pipe = exchange.newPipe();
-        exchange.then(upload.putAsync(number, pipe, options), part -> exchange.answer(Reply.json(json(part))));
-        return pipe;
+        return NotesAfterContent.ifAskedFor(
+                exchange,
+                pipe,
+                options,
+                all -> exchange.then(
+                        upload.putAsync(number, pipe, all), part -> exchange.answer(Reply.json(json(part)))));
     }
 
     /** Describes or aborts an upload. */
@@ -105,7 +114,7 @@ record PartRoutes(KeplerCluster cluster) {
         exchange.then(
                 upload.partsAsync(),
                 parts -> exchange.then(upload.infoAsync(), info -> {
-                    JsonObject json = json(info);
+                    JsonObject json = json(exchange, info);
                     json.add("parts", ranges(parts));
                     Streams.findLast(parts.stream())
                             .flatMap(PartRoutes::sha256)
@@ -121,7 +130,7 @@ record PartRoutes(KeplerCluster cluster) {
         target.query().allowOnly("prefix", "after", "limit");
         exchange.then(uploads(target).listPageAsync(options), page -> {
             JsonObject json = new JsonObject();
-            json.add("uploads", Json.array(page.uploads(), PartRoutes::json));
+            json.add("uploads", Json.array(page.uploads(), upload -> json(exchange, upload)));
             page.next().ifPresent(next -> json.addProperty("next", next));
             exchange.answer(Reply.json(json));
         });
@@ -170,6 +179,7 @@ record PartRoutes(KeplerCluster cluster) {
         json.addProperty(PART, part.number());
         json.addProperty("sizeBytes", part.sizeBytes());
         json.addProperty("tag", part.tag());
+        json.addProperty("modifiedAt", Json.time(part.modifiedAt()));
         part.receipt().ifPresent(receipt -> {
             sha256(part).ifPresent(hash -> json.addProperty("sha256", hash));
             json.addProperty("fsyncedCopies", receipt.fsyncedCopies());
@@ -178,7 +188,7 @@ record PartRoutes(KeplerCluster cluster) {
         return json;
     }
 
-    private static JsonObject json(PartUploadInfo upload) {
+    private static JsonObject json(Exchange exchange, PartUploadInfo upload) {
         JsonObject json = new JsonObject();
         json.addProperty(UPLOAD, upload.id());
         json.addProperty("key", upload.key());
@@ -191,6 +201,11 @@ record PartRoutes(KeplerCluster cluster) {
         JsonObject metadata = new JsonObject();
         upload.metadata().forEach(metadata::addProperty);
         json.add("metadata", metadata);
+        Notes notes = new NoteRights(exchange.caller, exchange.target.bucket()).shown(upload.notes());
+        if (!notes.equals(Notes.NONE)) {
+            json.add("notes", NotesJson.of(notes));
+        }
+        json.addProperty("begunAt", Json.time(upload.begunAt()));
         upload.expiresAt().ifPresent(end -> json.addProperty("expiresAt", Json.time(end)));
         return json;
     }

@@ -3,7 +3,8 @@
  *
  * <pre>
  * request:   HttpGateway → Exchange → Admission (RequestTarget, BrowserGuard, key or link, Permission) → Dispatcher
- * operation: Dispatcher → FileUpload, FileDownload, KeysRoute, RepairRoutes, ... → KeplerCluster
+ * operation: Dispatcher → FileUpload, FileDownload, VersionRoutes, RepairRoutes, ... → KeplerCluster
+ * notes:     NoteRights says who sees and writes them. NotesAfterContent takes them from the body of a put
  * page:      Dispatcher → PageRoutes → PageAssets (the resources in kepler-page, see docs/page.md)
  * events:    EventFeed → ClusterMonitor → ClusterEvents (what has changed, as MonitorJson) → EventStream of each listener
  * end:       Exchange.ended → AuditLog

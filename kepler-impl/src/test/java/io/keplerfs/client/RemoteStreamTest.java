@@ -67,7 +67,7 @@ class RemoteStreamTest {
         request(gateways.a());
         RecordedRequest get = request(gateways.a());
         assertThat(get.getHeaders().get("Range")).isEqualTo("bytes=5-14");
-        assertThat(get.getHeaders().get("If-Match")).isEqualTo("\"" + ETAG + "\"");
+        assertThat(get.getUrl().queryParameter("version")).isEqualTo(ETAG);
     }
 
     @Test
@@ -113,7 +113,7 @@ class RemoteStreamTest {
 
         request(gateways.a());
         RecordedRequest rest = request(gateways.b());
-        assertThat(rest.getHeaders().get("If-Match")).isEqualTo("\"" + ETAG + "\"");
+        assertThat(rest.getUrl().queryParameter("version")).isEqualTo(ETAG);
         int from = Integer.parseInt(rest.getHeaders().get("Range").replaceAll("bytes=(\\d+)-399999", "$1"));
         assertThat(from).isBetween(1000, 399_999);
 

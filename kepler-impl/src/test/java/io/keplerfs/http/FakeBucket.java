@@ -222,7 +222,7 @@ final class FakeBucket implements Bucket {
 
     @Override
     public Versions versions() {
-        throw new UnsupportedOperationException();
+        return new CurrentVersions(this);
     }
 
     @Override

@@ -95,7 +95,7 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        throw new UnsupportedOperationException();
+        return createBucketAsync(name).thenApply(bucket -> new BucketInfo(name, NOW, settings));
     }
 
     @Override

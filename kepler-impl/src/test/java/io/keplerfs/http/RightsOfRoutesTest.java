@@ -19,8 +19,9 @@ class RightsOfRoutesTest {
         return switch (endpoint) {
             case INDEX, ASSET, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
             case METRICS, BUCKETS, CLUSTER, EVENTS, VIEW, REPAIR -> "a key";
-            case LISTING, CHANGES, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
+            case LISTING, VERSIONS, CHANGES, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
             case FILE, CONFLICT -> reads ? "read box" : "write box";
+            case NOTES, SETTINGS -> reads ? "read box" : "several rights"; // see NoteRightsTest
             case UPLOADS -> "read box";
             case UPLOAD -> "write box";
             case COPIES -> "a key"; // PartRoutesTest checks the buckets of its body
@@ -70,7 +71,16 @@ class RightsOfRoutesTest {
     @Test
     void withoutASecretOnlyOperatorsNeedAKey() throws Exception {
         try (RealGateways cluster = new RealGateways(1, options -> options)) {
-            assertAllowed(cluster, Credentials.NONE, 401, "a key", "read box", "read *", "write box", "buckets box");
+            assertAllowed(
+                    cluster,
+                    Credentials.NONE,
+                    401,
+                    "a key",
+                    "read box",
+                    "read *",
+                    "write box",
+                    "buckets box",
+                    "several rights");
         }
     }
 

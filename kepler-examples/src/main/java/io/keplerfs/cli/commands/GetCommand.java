@@ -1,8 +1,10 @@
 package io.keplerfs.cli.commands;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
@@ -12,11 +14,13 @@ import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Progress;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -60,6 +64,9 @@ public final class GetCommand extends ClientCommand {
     @Option(names = "--verify", description = "Verify the SHA-256 of every chunk, in addition to its checksum.")
     private boolean verify;
 
+    @Option(names = "--version", paramLabel = "ID", description = "An older version, as 'kepler versions' shows it.")
+    private Optional<VersionId> version = Optional.empty();
+
     public GetCommand(CommandEnvironment environment) {
         super(environment);
     }
@@ -74,7 +81,7 @@ public final class GetCommand extends ClientCommand {
 
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        FileStream file = cluster.bucket(source.bucket()).open(source.key(), getOptions());
+        FileStream file = open(cluster.bucket(source.bucket()));
         FileInfo info = file.info();
         try (Progress progress = output.progress("get " + source.lastName(), info.sizeBytes());
                 InputStream content = progress.watch(file)) {
@@ -88,6 +95,14 @@ public final class GetCommand extends ClientCommand {
                 () -> source + "  " + Amounts.bytes(info.sizeBytes()) + "  -> " + targetFile(),
                 () -> withFile(JsonShapes.file(info), targetFile()));
         return ExitCode.OK;
+    }
+
+    private FileStream open(Bucket bucket) throws IOException {
+        if (version.isEmpty()) {
+            return bucket.open(source.key(), getOptions());
+        }
+        FileSnapshot file = bucket.versions().snapshot(source.key(), version.get(), getOptions());
+        return new FileStream(file.info(), file.stream());
     }
 
     private static JsonObject withFile(JsonObject object, Path file) {

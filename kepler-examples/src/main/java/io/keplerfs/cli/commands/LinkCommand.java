@@ -36,7 +36,10 @@ public final class LinkCommand extends ClientCommand {
             description = "Lifetime of the link, up to 7d. Default: 1h.")
     private Duration lifetime = Duration.ofHours(1);
 
-    @Option(names = "--this-version", description = "End the link when the file is replaced.")
+    @Option(
+            names = "--this-version",
+            description =
+                    "Link to the present version. Unless the bucket keeps versions, the link ends when the file is replaced.")
     private boolean thisVersion;
 
     public LinkCommand(CommandEnvironment environment) {

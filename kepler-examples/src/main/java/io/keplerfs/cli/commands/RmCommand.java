@@ -1,6 +1,7 @@
 package io.keplerfs.cli.commands;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
@@ -19,7 +20,10 @@ import picocli.CommandLine.Parameters;
 /** Deletes files: {@code kepler rm}. */
 @Command(
         name = "rm",
-        description = "Deletes files for good. Succeeds for files that do not exist.",
+        description = {
+            "Deletes files. Succeeds for files that do not exist.",
+            "They are gone for good, unless their bucket keeps versions."
+        },
         footer = {"", "Example:", "  kepler rm reports/2026/draft.pdf"})
 public final class RmCommand extends ClientCommand {
     @Parameters(arity = "1..*", paramLabel = "BUCKET/KEY", description = "Files to delete.")
@@ -47,7 +51,18 @@ public final class RmCommand extends ClientCommand {
             names = "--version-id",
             paramLabel = "ID",
             description = "Retry a delete with unknown outcome (exit code 6). The message of that delete shows the id.")
+    private Optional<VersionId> retried = Optional.empty();
+
+    @Option(
+            names = "--version",
+            paramLabel = "ID",
+            description = "Remove this version or marker for good, as 'kepler versions' shows it.")
     private Optional<VersionId> version = Optional.empty();
+
+    @Option(
+            names = "--override-hold",
+            description = "Remove the --version in spite of a retention of the mode governance.")
+    private boolean overrideHold;
 
     public RmCommand(CommandEnvironment environment) {
         super(environment);
@@ -57,17 +72,25 @@ public final class RmCommand extends ClientCommand {
     void check() {
         files.forEach(FilePath::requireKey);
         deleteOptions();
-        if (files.size() > 1 && (ifMatch.isPresent() || version.isPresent())) {
+        if (files.size() > 1 && (ifMatch.isPresent() || retried.isPresent() || version.isPresent())) {
             throw new IllegalArgumentException(
-                    "--if-match and --version-id need one file, but " + files.size() + " are given");
+                    "--version, --if-match and --version-id need one file, but " + files.size() + " are given");
+        } else if (overrideHold && version.isEmpty()) {
+            throw new IllegalArgumentException("--override-hold needs --version");
         }
     }
 
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         for (FilePath file : files) {
-            boolean existed = cluster.bucket(file.bucket()).delete(file.key(), deleteOptions());
-            output.result(() -> existed ? "deleted " + file : file + " was not there", () -> asJson(file, existed));
+            Bucket bucket = cluster.bucket(file.bucket());
+            boolean existed = version.isPresent()
+                    ? bucket.versions()
+                            .delete(file.key(), version.get(), deleteOptions())
+                            .isPresent()
+                    : bucket.delete(file.key(), deleteOptions());
+            String name = version.map(id -> "version " + id + " of ").orElse("") + file;
+            output.result(() -> existed ? "deleted " + name : name + " was not there", () -> asJson(file, existed));
         }
         return ExitCode.OK;
     }
@@ -83,7 +106,8 @@ public final class RmCommand extends ClientCommand {
     private DeleteOptions deleteOptions() {
         DeleteOptions options = DeleteOptions.defaults().withDurability(durability);
         options = ifMatch.map(options::withIfMatch).orElse(options);
-        options = version.map(options::retryOf).orElse(options);
+        options = retried.map(options::retryOf).orElse(options);
+        options = overrideHold ? options.withHoldOverridden() : options;
         return fencingToken.map(options::withFencingToken).orElse(options);
     }
 }

@@ -2,11 +2,14 @@ package io.keplerfs.cli.commands;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Member;
+import io.keplerfs.Notes;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -14,9 +17,11 @@ import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,6 +39,9 @@ public final class StatCommand extends ClientCommand {
     @Option(names = "--consistency", paramLabel = "LEVEL", description = "quorum (default) or local.")
     private Consistency consistency = Consistency.QUORUM;
 
+    @Option(names = "--version", paramLabel = "ID", description = "An older version, as 'kepler versions' shows it.")
+    private Optional<VersionId> version = Optional.empty();
+
     public StatCommand(CommandEnvironment environment) {
         super(environment);
     }
@@ -46,24 +54,40 @@ public final class StatCommand extends ClientCommand {
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         GetOptions options = GetOptions.defaults().withConsistency(consistency);
-        FileInfo file = cluster.bucket(path.bucket()).head(path.key(), options);
+        Bucket bucket = cluster.bucket(path.bucket());
+        FileInfo file = version.isPresent()
+                ? bucket.versions().snapshot(path.key(), version.get(), options).info()
+                : bucket.head(path.key(), options);
         List<Member> owners = ClusterAdmin.of(cluster).manifestOwners(path.bucket(), path.key());
         output.result(() -> text(file, owners), () -> asJson(file, owners));
         return ExitCode.OK;
     }
 
     private static String text(FileInfo file, List<Member> owners) {
-        String metadata = file.metadata().entrySet().stream()
-                .sorted(Map.Entry.comparingByKey())
-                .map(pair -> "\nmeta      " + Visible.name(pair.getKey() + "=" + pair.getValue()))
-                .collect(Collectors.joining());
         return "file      " + file.bucket() + "/" + Visible.name(file.key())
                 + "\nsize      " + file.sizeBytes() + " bytes (" + Amounts.bytes(file.sizeBytes()) + ")"
                 + "\netag      " + file.etag()
                 + "\ntype      " + file.contentType()
                 + "\nmodified  " + file.modifiedAt()
                 + "\nowners    " + owners.stream().map(Member::label).collect(Collectors.joining(", "))
-                + metadata;
+                + lines("meta", file.metadata()) + lines(file.notes());
+    }
+
+    private static String lines(Notes notes) {
+        Hold hold = notes.hold();
+        return (notes.tag().isEmpty() ? "" : "\ntag       " + Visible.name(notes.tag()))
+                + lines("note", notes.pairs())
+                + (hold.mode() == Hold.Mode.NONE
+                        ? ""
+                        : "\nhold      " + JsonShapes.word(hold.mode()) + " until " + hold.until())
+                + (hold.legal() ? "\nhold      legal" : "");
+    }
+
+    private static String lines(String title, Map<String, String> pairs) {
+        return pairs.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .map(pair -> String.format("\n%-10s%s", title, Visible.name(pair.getKey() + "=" + pair.getValue())))
+                .collect(Collectors.joining());
     }
 
     private static JsonObject asJson(FileInfo file, List<Member> owners) {

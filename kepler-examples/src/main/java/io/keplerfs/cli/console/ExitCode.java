@@ -18,7 +18,7 @@ public enum ExitCode {
     UNAVAILABLE(5, "Too few nodes answer, or disks are full. Nothing changed, try again later"),
     INDETERMINATE(6, "Unknown outcome: too few nodes acknowledged the write in time. It may still appear"),
     CORRUPT(7, "Damaged file: no node has a good copy of some part"),
-    FORBIDDEN(8, "The key is missing or invalid, or it lacks a right. Nothing changed"),
+    FORBIDDEN(8, "The key is missing or invalid, it lacks a right, or a hold forbids it. Nothing changed"),
     OUT_OF_MEMORY(70, "The node ran out of memory. Start it again");
 
     private final int code;

@@ -5,8 +5,10 @@ import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.Notes;
 import io.keplerfs.Receipt;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
@@ -18,6 +20,7 @@ import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /** Builds the JSON that {@code --json} prints. Existing names never change, because scripts read them. */
@@ -36,7 +39,30 @@ public final class JsonShapes {
         file.metadata().forEach(metadata::addProperty);
         object.add("metadata", metadata);
         file.receipt().ifPresent(receipt -> object.add("receipt", receipt(receipt)));
+        if (!file.notes().equals(Notes.NONE)) {
+            object.add("notes", notes(file.notes()));
+        }
         return object;
+    }
+
+    private static JsonObject notes(Notes notes) {
+        JsonObject pairs = new JsonObject();
+        new TreeMap<>(notes.pairs()).forEach(pairs::addProperty);
+        JsonObject hold = new JsonObject();
+        hold.addProperty("mode", word(notes.hold().mode()));
+        if (notes.hold().mode() != Hold.Mode.NONE) {
+            hold.addProperty("until", notes.hold().until().toString());
+        }
+        hold.addProperty("legal", notes.hold().legal());
+        JsonObject object = new JsonObject();
+        object.addProperty("tag", notes.tag());
+        object.add("pairs", pairs);
+        object.add("hold", hold);
+        return object;
+    }
+
+    public static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
     }
 
     private static JsonObject receipt(Receipt receipt) {
@@ -58,6 +84,7 @@ public final class JsonShapes {
         JsonObject object = new JsonObject();
         object.addProperty("bucket", bucket.name());
         object.addProperty("createdAt", bucket.createdAt().toString());
+        object.addProperty("versioning", word(bucket.settings().versioning()));
         return object;
     }
 

@@ -1,0 +1,113 @@
+package io.keplerfs.client;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileStream;
+import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import okhttp3.HttpUrl;
+import okhttp3.Request;
+import okhttp3.Response;
+
+/**
+ * Reads the file at one URL: a current version, an older one, or the loser of a conflict. Thread-safe.
+ *
+ * @param location throws IllegalArgumentException for an invalid name
+ */
+record RemoteFile(
+        String bucket,
+        String key,
+        Supplier<HttpUrl> location,
+        GetOptions options,
+        RequestFactory requests,
+        GatewayClient client) {
+    /** How often a file with long notes may be replaced between the two requests that open it. */
+    private static final int MAX_OPENINGS = 10;
+
+    /** The same file, at a URL that serves only this version. */
+    RemoteFile at(VersionId version) {
+        return new RemoteFile(
+                bucket, key, () -> ApiUrls.withVersion(location.get(), version), options, requests, client);
+    }
+
+    FileInfo head() throws IOException {
+        Optional<FileInfo> complete = client.send(
+                request(location, Request.Builder::head),
+                response -> Optional.of(FileHeaders.read(bucket, key, response))
+                        .filter(file -> !FileHeaders.omitNotes(response)));
+        return complete.isPresent() ? complete.get() : show("info", ResponseJson::fileInfo);
+    }
+
+    CompletableFuture<FileSnapshot> snapshotAsync() {
+        return client.async(() -> {
+            FileInfo file = head();
+            return new RemoteFileSnapshot(
+                    file,
+                    new RemoteFile(bucket, key, location, options, requests, client.ordinary()).at(file.version()));
+        });
+    }
+
+    /** Opens the file with one GET. Only notes that are too long for a header cost a second one. */
+    FileStream open() throws IOException {
+        for (int opening = 1; opening <= MAX_OPENINGS; opening++) {
+            Map.Entry<FileInfo, Response> opened = client.open(
+                    request(location, Request.Builder::get),
+                    response -> Map.entry(FileHeaders.read(bucket, key, response), response));
+            try {
+                return stream(opened.getKey(), opened.getValue());
+            } catch (NotFoundException replaced) {
+                opened.getValue().close();
+            } catch (IOException | RuntimeException failure) {
+                opened.getValue().close();
+                throw failure;
+            }
+        }
+        throw new UnavailableException("read " + bucket + "/" + key + ": the file was replaced " + MAX_OPENINGS
+                + " times while it was opened");
+    }
+
+    private FileStream stream(FileInfo headers, Response response) throws IOException {
+        RemoteFile version = at(headers.version());
+        FileInfo file = FileHeaders.omitNotes(response) ? version.show("info", ResponseJson::fileInfo) : headers;
+        return new FileStream(file, new RemoteStream(file, version, response));
+    }
+
+    List<PartInfo> parts() throws IOException {
+        return show("parts", response -> ResponseJson.parts(response, "parts"));
+    }
+
+    /** The request for the bytes {@code first} to {@code last}. */
+    GatewayRequest range(long first, long last) throws InvalidRequestException {
+        return request(location, request -> request.header("Range", "bytes=" + first + "-" + last));
+    }
+
+    private <T> T show(String what, GatewayClient.ResponseReader<T> reader) throws IOException {
+        return client.send(
+                request(
+                        () -> location.get()
+                                .newBuilder()
+                                .addQueryParameter("show", what)
+                                .build(),
+                        Request.Builder::get),
+                reader);
+    }
+
+    private GatewayRequest request(Supplier<HttpUrl> url, UnaryOperator<Request.Builder> finish)
+            throws InvalidRequestException {
+        return RequestFactory.checked(
+                "read " + bucket + "/" + key,
+                what -> GatewayRequest.read(
+                        what, finish.apply(requests.content(url.get(), options)).build(), options.timeout()));
+    }
+}

@@ -1,0 +1,83 @@
+package io.keplerfs.client;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.VersionPage;
+import io.keplerfs.Versions;
+import io.keplerfs.Waiting;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.NotesJson;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import okhttp3.HttpUrl;
+
+/** Lists, reads and removes the versions of one bucket over HTTP. Thread-safe. */
+record RemoteVersions(String bucket, RequestFactory requests, GatewayClient client)
+        implements Versions, Waiting.Direct<Versions> {
+    @Override
+    public Versions direct() {
+        return new RemoteVersions(bucket, requests, client.direct());
+    }
+
+    @Override
+    public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
+        return client.async(() -> client.send(
+                requests.harmless("list versions of " + bucket + "/" + options.prefix(), "GET", () -> {
+                    HttpUrl.Builder url = RequestFactory.page(ApiUrls.versions(bucket), options);
+                    afterVersion.ifPresent(id -> url.addQueryParameter("afterVersion", id.toString()));
+                    return url.build();
+                }),
+                VersionResponses::versionPage));
+    }
+
+    @Override
+    public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
+        return client.async(() -> client.send(
+                requests.harmless("find a version of " + bucket + "/" + key, "GET", () -> {
+                    HttpUrl notes = ApiUrls.notes(bucket, key);
+                    return version.map(id -> ApiUrls.withVersion(notes, id)).orElse(notes);
+                }),
+                VersionResponses::version));
+    }
+
+    @Override
+    public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
+        return new RemoteBucket(bucket, requests, client)
+                .file(key, options)
+                .at(version)
+                .snapshotAsync();
+    }
+
+    @Override
+    public CompletableFuture<Optional<FileVersion>> deleteAsync(String key, VersionId version, DeleteOptions options) {
+        return client.write(
+                () -> requests.delete(
+                        "delete " + bucket + "/" + key + " v" + version,
+                        () -> url(ApiUrls.file(bucket, key), version, options.overridesHold()),
+                        options),
+                VersionResponses::version);
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
+        return client.write(
+                () -> requests.replace(
+                        "change the notes of " + bucket + "/" + seen.key() + " v" + seen.version(),
+                        () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold),
+                        NotesJson.etag(seen),
+                        NotesJson.of(notes)),
+                ResponseJson::fileInfo);
+    }
+
+    private static HttpUrl url(HttpUrl file, VersionId version, boolean overrideHold) {
+        HttpUrl url = ApiUrls.withVersion(file, version);
+        return overrideHold
+                ? url.newBuilder().addQueryParameter("overrideHold", "true").build()
+                : url;
+    }
+}

@@ -1,0 +1,102 @@
+package io.keplerfs.http;
+
+import com.google.common.collect.Maps;
+import com.google.gson.JsonObject;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.access.Caller;
+import io.keplerfs.admin.Right;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.wire.NotesJson;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Says what a caller may see and change of notes, holds and settings.
+ *
+ * <p>The S3 endpoint keeps owners, ACLs, policies and wrapped keys in notes. Whoever writes those can give itself every right over
+ * S3. So they are only for a key that has every right for the bucket already. The right to create buckets is not enough, because
+ * each user of S3 has it for all names.
+ */
+record NoteRights(Caller caller, String bucket) {
+    /** The start of the name of every note of the S3 endpoint. */
+    private static final String S3 = "s3.";
+
+    private static final List<Right> ALL = List.of(Right.BUCKETS, Right.READ, Right.WRITE);
+
+    static FileInfo shown(Caller caller, FileInfo file) {
+        return file.withNotes(new NoteRights(caller, file.bucket()).shown(file.notes()));
+    }
+
+    static BucketInfo shown(Caller caller, BucketInfo bucket) {
+        BucketSettings all = bucket.settings();
+        Map<String, String> shown = new NoteRights(caller, bucket.name()).shown(all.notes());
+        return new BucketInfo(
+                bucket.name(), bucket.createdAt(), new BucketSettings(all.versioning(), all.holds(), shown));
+    }
+
+    Notes shown(Notes notes) {
+        return notes.pairs().isEmpty() ? notes : new Notes(notes.tag(), shown(notes.pairs()), notes.hold());
+    }
+
+    private Map<String, String> shown(Map<String, String> pairs) {
+        return lacking().isEmpty() ? pairs : Maps.filterKeys(pairs, name -> !name.startsWith(S3));
+    }
+
+    /** Reads the notes that the caller has sent. */
+    Notes notes(JsonObject json) throws RefusedRequestException {
+        AccessJson.allowOnly(json, "tag", "pairs", "hold");
+        AccessJson.allowOnly(NotesJson.object(json, "hold"), "mode", "until", "legal");
+        Notes notes = NotesJson.notes(json);
+        checkNames(notes.pairs());
+        return notes;
+    }
+
+    /** Adds the field {@code notes} of a body to the options of its write. */
+    PutOptions withNotes(PutOptions options, JsonObject body) throws RefusedRequestException {
+        return options.withNotes(notes(NotesJson.object(body, "notes")));
+    }
+
+    /** Reads the settings that the caller has sent. */
+    BucketSettings settings(JsonObject json) throws RefusedRequestException {
+        AccessJson.allowOnly(json, "versioning", "holds", "notes");
+        BucketSettings settings = NotesJson.settings(json);
+        checkNames(settings.notes());
+        return settings;
+    }
+
+    void checkChange(Notes before, Notes after) throws RefusedRequestException {
+        checkNames(before.pairs());
+        if (before.hold().legal() && !after.hold().legal()) {
+            requireAll("ending a legal hold");
+        }
+    }
+
+    private void checkNames(Map<String, String> pairs) throws RefusedRequestException {
+        if (pairs.keySet().stream().anyMatch(name -> name.startsWith(S3))) {
+            requireAll("writing the notes of the S3 endpoint, whose names begin with '" + S3 + "',");
+        }
+    }
+
+    void requireAll(String action) throws RefusedRequestException {
+        Optional<Right> lacking = lacking();
+        if (lacking.isPresent()) {
+            throw new RefusedRequestException(Problem.forbidden(
+                            action + " needs the rights read, write and buckets for bucket '" + bucket + "'. Key "
+                                    + caller.id() + " lacks '" + lacking.get().word() + "'")
+                    .withField("right", lacking.get().word()));
+        }
+    }
+
+    private Optional<Right> lacking() {
+        return ALL.stream()
+                .filter(right -> !caller.rights().allows(right, bucket))
+                .findFirst();
+    }
+}
