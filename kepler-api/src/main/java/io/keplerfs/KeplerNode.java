@@ -59,6 +59,9 @@ public interface KeplerNode extends AutoCloseable {
     /** The base address of the HTTP gateway, for {@link KeplerCluster#connect}. Empty if the node runs none. */
     Optional<URI> httpUri();
 
+    /** The address of the S3 endpoint, with the port that it listens on. Empty if the node runs none. */
+    Optional<URI> s3Uri();
+
     /** The files of the cluster, through this node. */
     KeplerCluster cluster();
 

@@ -6,6 +6,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.S3Options;
 import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -197,6 +198,11 @@ public final class KeplerOptions {
         return values.httpAccess;
     }
 
+    /** See {@link Builder#s3}. */
+    public S3Options s3() {
+        return values.s3;
+    }
+
     /** See {@link Builder#evictAfter}. */
     public Duration evictAfter() {
         return values.evictAfter;
@@ -298,6 +304,7 @@ public final class KeplerOptions {
                 "clusterSecret=" + (clusterSecret().isPresent() ? "(set)" : "(none)"),
                 "allowInsecureNetwork=" + allowInsecureNetwork(),
                 "httpAccess=" + httpAccess(),
+                "s3=" + s3(),
                 "evictAfter=" + evictAfter(),
                 "replaceSameLabel=" + replaceSameLabel(),
                 "minimumOwners="
@@ -335,6 +342,7 @@ public final class KeplerOptions {
         private List<String> clusterSecrets = List.of();
         private boolean allowInsecureNetwork;
         private HttpAccess httpAccess = HttpAccess.DEFAULT;
+        private S3Options s3 = S3Options.DEFAULT;
         private Duration evictAfter = Duration.ofMinutes(10);
         private boolean replaceSameLabel = true;
         private OptionalInt minimumOwners = OptionalInt.empty();
@@ -610,6 +618,12 @@ public final class KeplerOptions {
             return this;
         }
 
+        /** Changes the S3 endpoint, as in {@code s3(s3 -> s3.withPort(9000))}. Default off. It needs Netty, as the HTTP gateway does. */
+        public Builder s3(UnaryOperator<S3Options> change) {
+            s3 = change.apply(s3);
+            return this;
+        }
+
         /**
          * Sets when a dead node loses its place in the cluster, 5 s or more. Other nodes then take over its data. It keeps
          * its place if too few nodes remain for all copies, such as two for three copies. Default 10 min, which is longer
@@ -801,6 +815,7 @@ public final class KeplerOptions {
             copy.clusterSecrets = clusterSecrets;
             copy.allowInsecureNetwork = allowInsecureNetwork;
             copy.httpAccess = httpAccess;
+            copy.s3 = s3;
             copy.evictAfter = evictAfter;
             copy.replaceSameLabel = replaceSameLabel;
             copy.minimumOwners = minimumOwners;

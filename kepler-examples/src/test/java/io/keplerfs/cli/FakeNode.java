@@ -62,6 +62,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
+    public Optional<URI> s3Uri() {
+        return Optional.empty();
+    }
+
+    @Override
     public Optional<URI> httpUri() {
         return Optional.of(URI.create("http://" + options.advertiseHost() + ":" + bound(options.httpPort())));
     }

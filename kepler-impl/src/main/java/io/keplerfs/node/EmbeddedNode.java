@@ -39,6 +39,10 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final NodeId id;
     private final KeplerOptions options;
     private final NodeAddress address;
+
+    /** 0 if the node runs no S3 endpoint. */
+    private final int s3Port;
+
     private final NodeParts parts;
     private final ClusterKeys keys;
     private final StatusService status;
@@ -54,6 +58,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             NodeId id,
             KeplerOptions options,
             NodeAddress address,
+            int s3Port,
             NodeParts parts,
             ClusterKeys keys,
             RolloutGate rollout,
@@ -63,6 +68,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.id = id;
         this.options = options;
         this.address = address;
+        this.s3Port = s3Port;
         this.parts = parts;
         this.keys = keys;
         this.status = parts.status();
@@ -89,12 +95,21 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public Optional<URI> httpUri() {
-        if (address.httpPort() == 0) {
+        return uri(address.httpPort());
+    }
+
+    @Override
+    public Optional<URI> s3Uri() {
+        return uri(s3Port);
+    }
+
+    private Optional<URI> uri(int port) {
+        if (port == 0) {
             return Optional.empty();
         }
         String host = address.host().contains(":") ? "[" + address.host() + "]" : address.host();
         String scheme = options.httpTls().isPresent() ? "https://" : "http://";
-        return Optional.of(URI.create(scheme + host + ":" + address.httpPort()));
+        return Optional.of(URI.create(scheme + host + ":" + port));
     }
 
     @Override

@@ -43,6 +43,7 @@ final class NodeAccess implements SignedLink.Signer {
     private final boolean hasSecret;
     private final Authenticator authenticator;
     private volatile Optional<URI> gateway = Optional.empty();
+    private boolean keepsKeysFresh;
 
     NodeAccess(KeplerOptions options, Keyring secrets, Loop loop, Supplier<NodeParts> parts) {
         this.options = options;
@@ -78,6 +79,18 @@ final class NodeAccess implements SignedLink.Signer {
                 .map(MemberInfo::address);
     }
 
+    Authenticator authenticator() {
+        return authenticator;
+    }
+
+    /** Reads the keys in the background from now on, so that requests do not wait for them. */
+    void keepKeysFresh() {
+        if (!keepsKeysFresh) {
+            keepsKeysFresh = true;
+            authenticator.keys().keepFresh();
+        }
+    }
+
     /** Called once, when the gateway has its port. */
     void gatewayListens(URI address, RandomGenerator random, CloseStack closeStack) {
         gateway = Optional.of(address);
@@ -85,7 +98,7 @@ final class NodeAccess implements SignedLink.Signer {
             writeAdminKey(AdminKey.create(address.getPort(), random), closeStack);
         }
         if (!authenticator.isOpen()) {
-            authenticator.keys().keepFresh();
+            keepKeysFresh();
         }
         if (!hasSecret || options.isLoopbackOnly()) {
             return;

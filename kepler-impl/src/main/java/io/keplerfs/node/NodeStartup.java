@@ -11,7 +11,6 @@ import io.keplerfs.files.ApplicationCalls;
 import io.keplerfs.files.AsyncSemaphore;
 import io.keplerfs.files.ChunkBufferPool;
 import io.keplerfs.files.NodeContext;
-import io.keplerfs.http.GatewayAccess;
 import io.keplerfs.http.GatewayOptions;
 import io.keplerfs.http.HttpGateway;
 import io.keplerfs.jfr.FlightEvents;
@@ -23,6 +22,7 @@ import io.keplerfs.register.ChangeCursor;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
+import io.keplerfs.s3.S3Gateway;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -215,7 +215,11 @@ final class NodeStartup {
         int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
         closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
         closeStack.add(() -> calls.drain(DRAIN_TIMEOUT));
-        int httpPort = startGateway(parts, monitor, membership, secrets, backups, access.forGateway(host, membership));
+        Optional<WebServer> web = startWebServer(monitor);
+        GatewayOptions gateway = new GatewayOptions(
+                version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
+        int httpPort = web.isEmpty() ? 0 : startGateway(web.get(), gateway, parts, monitor, membership);
+        int s3Port = web.isEmpty() ? 0 : startS3(web.get(), parts, access);
         NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         MemberInfo self = self(store, address);
         // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
@@ -236,8 +240,11 @@ final class NodeStartup {
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
         RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
         KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, parts, secrets, rollout, meters, backups, closeStack);
+                store.nodeId(), options, address, s3Port, parts, secrets, rollout, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
+        if (s3Port != 0) {
+            access.keepKeysFresh();
+        }
         return node;
     }
 
@@ -333,24 +340,22 @@ final class NodeStartup {
                 ChangeCursor.LIFE);
     }
 
-    private int startGateway(
-            NodeParts parts,
-            ClusterMonitor monitor,
-            Membership membership,
-            ClusterSecrets secrets,
-            Backups backups,
-            GatewayAccess access)
-            throws IOException {
-        if (options.httpPort() == KeplerOptions.NO_HTTP) {
-            return 0;
+    /** Empty if the node has neither an HTTP gateway nor an S3 endpoint. */
+    private Optional<WebServer> startWebServer(ClusterMonitor monitor) throws IOException {
+        if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
+            return Optional.empty();
         }
         if (!OptionalLibrary.NETTY.isUsable()) {
+            if (options.s3().isOn()) {
+                throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
+                        + OptionalLibrary.NETTY.advice());
+            }
             log.warn(
                     "node {} starts without the HTTP gateway, because Netty is missing or too old. {}."
                             + " If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
                     options.label(),
                     OptionalLibrary.NETTY.advice());
-            return 0;
+            return Optional.empty();
         }
         WebServer server = closeStack.add(new WebServer(
                 new WebOptions(
@@ -364,8 +369,15 @@ final class NodeStartup {
                         GatewayLimits.defaults()),
                 monitor.traffic()));
         gatewayMeasures = server::measures;
-        GatewayOptions gateway =
-                new GatewayOptions(version(), time::millis, Optional.of(secrets), backups::start, access);
+        return Optional.of(server);
+    }
+
+    private int startGateway(
+            WebServer server, GatewayOptions gateway, NodeParts parts, ClusterMonitor monitor, Membership membership)
+            throws IOException {
+        if (options.httpPort() == KeplerOptions.NO_HTTP) {
+            return 0;
+        }
         return new HttpGateway(
                         server,
                         gateway,
@@ -374,6 +386,20 @@ final class NodeStartup {
                         monitor,
                         () -> measures(parts, membership))
                 .listen(options.httpPort());
+    }
+
+    private int startS3(WebServer server, NodeParts parts, NodeAccess access) throws IOException {
+        if (!options.s3().isOn()) {
+            return 0;
+        }
+        return new S3Gateway(
+                        server,
+                        options.s3(),
+                        parts.cluster().forGateway(),
+                        access.authenticator(),
+                        random,
+                        options.httpAccess().auditWrites())
+                .listen();
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */

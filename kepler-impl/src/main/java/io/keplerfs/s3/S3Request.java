@@ -1,7 +1,10 @@
 package io.keplerfs.s3;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
+import com.google.common.base.Utf8;
+import com.google.common.primitives.Ints;
 import io.keplerfs.wire.PercentEncoding;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -33,6 +36,8 @@ record S3Request(
         String key,
         boolean tls,
         InetAddress address) {
+
+    private static final int MAX_KEY_BYTES = 1024;
 
     /** @param value empty for {@code ?acl} as for {@code ?acl=} */
     record Parameter(String name, String value) {}
@@ -118,6 +123,22 @@ record S3Request(
 
     boolean hasParameter(String name) {
         return parameter(name).isPresent();
+    }
+
+    /** A parameter that counts entries. If it is missing or larger than the most, it is the most. */
+    int count(String name, int most) {
+        String text = parameter(name).orElse("");
+        if (!CharMatcher.inRange('0', '9').matchesAllOf(text)) {
+            throw S3Error.INVALID_ARGUMENT.because(name + " must be a whole number, 0 or above");
+        }
+        Integer asked = Ints.tryParse(text);
+        return asked == null ? most : Math.min(asked, most);
+    }
+
+    static void checkKey(String key) {
+        if (Utf8.encodedLength(key) > MAX_KEY_BYTES) {
+            throw S3Error.KEY_TOO_LONG.because("a key may have " + MAX_KEY_BYTES + " bytes of UTF-8");
+        }
     }
 
     /** The first header with this name, in any case. */

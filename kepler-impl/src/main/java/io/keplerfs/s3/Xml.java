@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param attributes written in this order. Parsed attributes lose their prefix: {@code xsi:type} becomes {@code type}
  */
 record Xml(String name, Map<String, String> attributes, String text, List<Xml> children) {
-    private static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+    static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
     private static final String NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
                     "uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)

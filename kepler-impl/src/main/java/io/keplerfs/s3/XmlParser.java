@@ -47,6 +47,10 @@ final class XmlParser {
     }
 
     private Xml document() throws XMLStreamException {
+        if ("1.1".equals(reader.getVersion())) {
+            throw new XMLStreamException(
+                    "XML 1.1 allows characters that could not be read back from a stored document");
+        }
         reader.nextTag();
         Xml root = element(1);
         while (reader.hasNext()) {

@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.S3Options;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +54,14 @@ final class NodeProperties {
             access("public-metrics", Boolean.class, HttpAccess::withPublicMetrics),
             access("audit-writes", Boolean.class, HttpAccess::withAuditWrites),
             many("http-access.hosts", (node, hosts) -> node.httpAccess(access -> access.withHosts(hosts))),
-            many("http-access.origins", (node, origins) -> node.httpAccess(access -> access.withOrigins(origins))));
+            many("http-access.origins", (node, origins) -> node.httpAccess(access -> access.withOrigins(origins))),
+            s3("port", Integer.class, S3Options::withPort),
+            s3("region", String.class, S3Options::withRegion),
+            s3("signature-v2", Boolean.class, S3Options::withSignatureV2),
+            s3("lifecycle-day", Duration.class, S3Options::withLifecycleDay),
+            s3("key-file", String.class, (s3, path) -> s3.withKeyFile(Path.of(path))),
+            many("s3.domains", (node, names) -> node.s3(s3 -> s3.withDomains(names))),
+            many("s3.web-domains", (node, names) -> node.s3(s3 -> s3.withWebDomains(names))));
 
     private static final List<String> HTTP_TLS = List.of("http-tls.certificate", "http-tls.key");
     private static final List<String> NODE_TLS =
@@ -143,5 +151,9 @@ final class NodeProperties {
     private static <T> Option access(String name, Class<T> type, BiFunction<HttpAccess, T, HttpAccess> change) {
         return one(
                 "http-access." + name, type, (node, value) -> node.httpAccess(access -> change.apply(access, value)));
+    }
+
+    private static <T> Option s3(String name, Class<T> type, BiFunction<S3Options, T, S3Options> change) {
+        return one("s3." + name, type, (node, value) -> node.s3(s3 -> change.apply(s3, value)));
     }
 }

@@ -489,7 +489,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Closes the connection if the client reads nothing of the response for too long. Thread-safe. */
-    void awaitClient(BooleanSupplier stillWaits) {
+    public void awaitClient(BooleanSupplier stillWaits) {
         ctx.executor().execute(() -> {
             if (phase == Phase.SERVING && stillWaits.getAsBoolean()) {
                 waitForClient(server.timeouts().writeStall());

@@ -185,6 +185,7 @@ public final class NodeCommand implements Callable<Integer> {
                 "\n",
                 "kepler node " + node.label() + " (" + node.id() + ") is listening",
                 "  http      " + url,
+                "  s3        " + node.s3Uri().map(URI::toString).orElse("(off)"),
                 "  gossip    " + address.host() + ":" + address.gossipPort() + "   start the next node with SEEDS="
                         + address.host() + ":" + address.gossipPort(),
                 "  transfer  " + address.host() + ":" + address.transferPort(),
@@ -211,6 +212,7 @@ public final class NodeCommand implements Callable<Integer> {
         object.addProperty("label", node.label());
         object.add("address", JsonShapes.address(node.address()));
         object.addProperty("http", node.httpUri().map(URI::toString).orElse(""));
+        object.addProperty("s3", node.s3Uri().map(URI::toString).orElse(""));
         object.addProperty("data", data.toString());
         object.addProperty("pid", ProcessHandle.current().pid());
         return object;

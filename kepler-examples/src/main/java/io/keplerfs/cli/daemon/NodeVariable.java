@@ -3,6 +3,7 @@ package io.keplerfs.cli.daemon;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.S3Options;
 import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,8 +117,39 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                 new NodeVariable(
                         "S3_PORT",
                         "0",
-                        "Port of the S3 endpoint. This version has none and allows only 0 (off)",
-                        NodeVariable::s3),
+                        "TCP port of the S3 endpoint. 0 turns it off, and `any` takes any free port",
+                        (value, options) -> options.s3(s3 -> s3.withPort(s3Port(value)))),
+                new NodeVariable(
+                        "S3_DOMAIN",
+                        "empty",
+                        "Domains below which the host of an S3 request names its bucket, such as `s3.example.com`, separated by commas",
+                        (value, options) -> options.s3(s3 -> s3.withDomains(list(value)))),
+                new NodeVariable(
+                        "S3_WEB_DOMAIN",
+                        "empty",
+                        "Domains below which the S3 port serves buckets as websites, separated by commas",
+                        (value, options) -> options.s3(s3 -> s3.withWebDomains(list(value)))),
+                new NodeVariable(
+                        "S3_REGION",
+                        "us-east-1",
+                        "Region that the S3 endpoint names as its own. Clients may sign with any",
+                        (value, options) -> options.s3(s3 -> s3.withRegion(value))),
+                new NodeVariable(
+                        "S3_SIGV2",
+                        "false",
+                        "`true` also accepts the old Signature V2 of S3",
+                        (value, options) -> options.s3(s3 -> s3.withSignatureV2(truth(value)))),
+                new NodeVariable(
+                        "S3_DAY_SECONDS",
+                        "86400",
+                        "Length of a day in lifecycle rules, which only tests shorten",
+                        (value, options) ->
+                                options.s3(s3 -> s3.withLifecycleDay(Duration.ofSeconds(number(value, 1, 86_400))))),
+                new NodeVariable(
+                        "S3_KEY_FILE",
+                        "empty",
+                        "File with the keys for server-side encryption over S3. The same on every node",
+                        (value, options) -> options.s3(s3 -> s3.withKeyFile(Path.of(value)))),
                 new NodeVariable(
                         "ZONE",
                         "empty",
@@ -258,10 +290,12 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
         return Arrays.stream(value.split(",", -1)).map(String::trim).toList();
     }
 
-    private static void s3(String value, KeplerOptions.Builder ignored) {
-        if (!value.equals("0")) {
-            throw new IllegalArgumentException("this version has no S3 endpoint. Only 0 (off) is allowed");
-        }
+    private static int s3Port(String value) {
+        return switch (value) {
+            case "0" -> S3Options.OFF;
+            case "any" -> 0;
+            default -> port(value);
+        };
     }
 
     private static Network network(String value) {

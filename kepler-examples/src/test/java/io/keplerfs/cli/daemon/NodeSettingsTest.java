@@ -165,7 +165,9 @@ class NodeSettingsTest {
                 "CHUNK_SIZE_MB | 65 | 1 to 64",
                 "CHUNK_SIZE_MB | 4MB | 1 to 64",
                 "REBALANCE_BANDWIDTH_MBPS | 0 | 1 to 100000",
-                "S3_PORT | 9000 | no S3 endpoint",
+                "S3_PORT | 65536 | 0 to 65535",
+                "S3_DOMAIN | s3.example.com:9000 | without a port",
+                "S3_DAY_SECONDS | 0 | 1 to 86400",
                 "WEIGHT | 0 | 1 to 100",
                 "WEIGHT | 101 | 1 to 100",
                 "EVICT_AFTER_S | 4 | 5 to",
@@ -203,11 +205,11 @@ class NodeSettingsTest {
 
     @Test
     void allProblemsAreReportedAtOnce() {
-        assertThatThrownBy(() -> read(Map.of("HTTP_PORT", "x", "WEIGHT", "y", "S3_PORT", "1")))
+        assertThatThrownBy(() -> read(Map.of("HTTP_PORT", "x", "WEIGHT", "y", "S3_PORT", "z")))
                 .message()
                 .hasLineCount(4)
                 .startsWith("NODE_ID is not set")
-                .contains("HTTP_PORT=x", "WEIGHT=y", "S3_PORT=1");
+                .contains("HTTP_PORT=x", "WEIGHT=y", "S3_PORT=z");
     }
 
     @Test

@@ -133,10 +133,10 @@ class RunnerIT {
     void badSettingsAreRefusedNamingEachOfThem() throws Exception {
         daemon.with("HTTP_PORT", "65536")
                 .with("WEIGHT", "heavy")
-                .with("S3_PORT", "9000")
+                .with("S3_PORT", "on")
                 .start();
 
-        assertRefused(2, "HTTP_PORT=65536", "0 to 65535", "WEIGHT=heavy", "1 to 100", "S3_PORT=9000", "no S3 endpoint");
+        assertRefused(2, "HTTP_PORT=65536", "0 to 65535", "WEIGHT=heavy", "1 to 100", "S3_PORT=on");
     }
 
     @Test

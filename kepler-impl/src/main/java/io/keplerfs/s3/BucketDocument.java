@@ -1,0 +1,92 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.collect.MapMaker;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.web.Reply;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/** The settings of a bucket that clients put, get and delete as documents. Each is one note of its {@link BucketSettings}. */
+enum BucketDocument {
+    POLICY("s3.policy", "", S3Error.NO_SUCH_BUCKET_POLICY),
+    PUBLIC_ACCESS_BLOCK(
+            "s3.publicAccessBlock",
+            "PublicAccessBlockConfiguration",
+            S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION),
+    OWNERSHIP("s3.ownership", "OwnershipControls", S3Error.OWNERSHIP_CONTROLS_NOT_FOUND),
+    CORS("s3.cors", "CORSConfiguration", S3Error.NO_SUCH_CORS_CONFIGURATION),
+    WEBSITE("s3.website", "WebsiteConfiguration", S3Error.NO_SUCH_WEBSITE_CONFIGURATION),
+    TAGGING("s3.tagging", "Tagging", S3Error.NO_SUCH_TAG_SET),
+    LIFECYCLE("s3.lifecycle", "LifecycleConfiguration", S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION),
+    OBJECT_LOCK("s3.lock", "ObjectLockConfiguration", S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
+    ENCRYPTION(
+            "s3.encryption",
+            "ServerSideEncryptionConfiguration",
+            S3Error.SERVER_SIDE_ENCRYPTION_CONFIGURATION_NOT_FOUND);
+
+    private final String note;
+
+    /** Empty for the policy, which is JSON. */
+    private final String root;
+
+    private final S3Error missing;
+
+    BucketDocument(String note, String root, S3Error missing) {
+        this.note = note;
+        this.root = root;
+        this.missing = missing;
+    }
+
+    Optional<String> text(BucketSettings settings) {
+        return Optional.ofNullable(settings.notes().get(note));
+    }
+
+    Optional<Xml> xml(BucketSettings settings) {
+        return text(settings).map(text -> Xml.parse(text.getBytes(UTF_8), root));
+    }
+
+    BucketSettings set(BucketSettings settings, String text) {
+        return settings.withNote(note, text);
+    }
+
+    /** Returns a reader that parses the document once for each record of a bucket, and not for each request. Thread-safe. */
+    <T> Function<BucketInfo, Optional<T>> reader(Function<Xml, T> parser) {
+        ConcurrentMap<BucketSettings, Optional<T>> parsed =
+                new MapMaker().weakKeys().makeMap();
+        return bucket -> bucket.settings().notes().containsKey(note)
+                ? parsed.computeIfAbsent(
+                        bucket.settings(), settings -> xml(settings).map(parser))
+                : Optional.empty();
+    }
+
+    void get(Call call) {
+        BucketSettings settings = call.bucketInfo().settings();
+        String text = text(settings)
+                .orElseThrow(() -> missing.because("the bucket has no " + (root.isEmpty() ? "policy" : root)));
+        if (root.isEmpty()) {
+            Reply reply = Replies.ok().withBody(text.getBytes(UTF_8));
+            reply.headers().set("Content-Type", "application/json");
+            call.answer(reply);
+        } else {
+            call.answer(xml(settings).orElseThrow());
+        }
+    }
+
+    /** @param check refuses a bad document, or returns the one to keep */
+    void put(Call call, UnaryOperator<Xml> check) {
+        call.xml(root, sent -> {
+            String text = check.apply(sent).toString();
+            call.changeBucket(settings -> set(settings, text), Replies.ok());
+        });
+    }
+
+    /** Deleting what is not there succeeds. */
+    void delete(Call call) {
+        call.changeBucket(settings -> settings.withoutNote(note), Replies.noContent());
+    }
+}

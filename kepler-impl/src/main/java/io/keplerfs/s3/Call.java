@@ -1,0 +1,225 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.web.BodyParts;
+import io.keplerfs.web.BodyPipe;
+import io.keplerfs.web.ByteRange;
+import io.keplerfs.web.CollectedBody;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.WebExchange.Step;
+import io.keplerfs.wire.PushedStream;
+import io.netty.handler.codec.http.HttpUtil;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request that has passed the {@link Dispatcher}: all that its handler knows, and all that it can do. Confined to the event loop,
+ * where {@link #then} runs its steps. Whatever a handler or a step throws becomes the answer.
+ *
+ * <p>A handler whose operation has a body checks what it can. Then it asks for the body once, with {@link #bytes}, {@link #xml} or
+ * {@link #stream}.
+ */
+final class Call {
+    private final S3Context context;
+    private final S3Exchange exchange;
+    private final S3Request request;
+    private final Operation operation;
+    private final Requester requester;
+    private final @Nullable BucketInfo bucketInfo;
+    private @Nullable Permissions permissions;
+    private @Nullable VerifiedBody body;
+
+    /** @param bucketInfo null for ListBuckets and CreateBucket */
+    Call(
+            S3Context context,
+            S3Exchange exchange,
+            S3Request request,
+            Operation operation,
+            Requester requester,
+            @Nullable BucketInfo bucketInfo) {
+        this.context = context;
+        this.exchange = exchange;
+        this.request = request;
+        this.operation = operation;
+        this.requester = requester;
+        this.bucketInfo = bucketInfo;
+    }
+
+    /** The call that a POST form turns out to be. Its permissions are not checked yet. */
+    Call as(S3Request described, Requester signer) {
+        exchange.parsed = described;
+        exchange.requester = signer;
+        return new Call(context, exchange, described, operation, signer, bucketInfo);
+    }
+
+    S3Context context() {
+        return context;
+    }
+
+    S3Request request() {
+        return request;
+    }
+
+    Operation operation() {
+        return operation;
+    }
+
+    Requester requester() {
+        return requester;
+    }
+
+    Instant now() {
+        return context.server.now();
+    }
+
+    /** The bucket as it was when the request began. */
+    BucketInfo bucketInfo() {
+        return Objects.requireNonNull(bucketInfo, "this operation has no bucket");
+    }
+
+    Bucket bucket() {
+        return context.cluster.bucket(request.bucket());
+    }
+
+    Permissions permissions() {
+        if (permissions == null) {
+            permissions = new Permissions(request, operation, requester, bucketInfo(), now());
+        }
+        return permissions;
+    }
+
+    /** Continues with the result. A failure becomes the answer, see {@link Failures}. */
+    <T> void then(CompletableFuture<T> future, Step<T> next) {
+        exchange.then(future, next);
+    }
+
+    /** The checks of the body, and after its end its hashes. Refuses malformed claims. */
+    VerifiedBody body() {
+        if (body == null) {
+            body = VerifiedBody.of(request, requester);
+        }
+        return body;
+    }
+
+    /** Whether the content of an object is small enough for {@link #bytes}. Refuses a request without a length. */
+    boolean hasSmallContent() {
+        long length = refusing(exchange::bodyLength);
+        return length >= 0 && length <= context.server.limits().smallBytes();
+    }
+
+    /** Reads a document, or small content, into memory and verifies it. No body counts as an empty one. */
+    void bytes(Step<byte[]> next) {
+        VerifiedBody verified = body();
+        long most = operation.body() == Operation.Body.CONTENT
+                ? context.server.limits().smallBytes()
+                : operation.body().maxBytes();
+        long length = HttpUtil.isTransferEncodingChunked(exchange.request())
+                ? -1
+                : HttpUtil.getContentLength(exchange.request(), 0L);
+        if (length > most) {
+            throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.because("the body has " + length + " bytes, allowed are " + most);
+        }
+        Consumer<byte[]> complete = bytes -> exchange.attempt(() -> next.accept(verified.bytes(bytes)));
+        exchange.receive(
+                length < 0 ? CollectedBody.upTo((int) most, complete) : new CollectedBody((int) length, complete));
+    }
+
+    /** Reads the body as a document with this root. */
+    void xml(String root, Step<Xml> next) {
+        bytes(bytes -> next.accept(Xml.parse(bytes, root)));
+    }
+
+    /** The verified content, for the store. It throws before its end if a check fails. */
+    PushedStream stream() {
+        VerifiedBody verified = body();
+        verified.limitSize(0, operation.body().maxBytes());
+        return verified.stream(rawStream());
+    }
+
+    /** The body as it comes, for a reader that decodes and verifies it itself. */
+    PushedStream rawStream() {
+        refusing(exchange::bodyLength);
+        exchange.transfers = true;
+        BodyPipe pipe = refusing(exchange::newPipe);
+        exchange.receive(pipe);
+        return pipe;
+    }
+
+    void answer(Reply reply) {
+        exchange.answerAfterBody(reply);
+    }
+
+    void answer(Xml result) {
+        answer(Replies.xml(result));
+    }
+
+    /** Answers with bytes of an object. */
+    void send(Reply head, FileSnapshot object, ByteRange range) {
+        exchange.transfers = true;
+        exchange.attempt(() -> exchange.send(head, object, BodyParts.of(range)));
+    }
+
+    /** Answers with the XML result of a copy or a completion. If that takes long, see {@link SlowAnswer}, its headers are lost. */
+    void answerWhenDone(CompletableFuture<Reply> result) {
+        exchange.answerWhenDone(result);
+    }
+
+    /** Runs a copy or a completion, which goes on when its client has left, within the {@link JoinBudget}. */
+    <T> CompletableFuture<T> join(int documentBytes, Supplier<CompletableFuture<T>> join) {
+        return context.server.joins().run(requester.key().map(AccessKey::id).orElse(""), documentBytes, join);
+    }
+
+    /** Runs a put that can be repeated, and repeats it while its outcome is unknown. */
+    <T> CompletableFuture<T> write(PutOptions options, Function<PutOptions, CompletableFuture<T>> put) {
+        return new RepeatedWrite<>(exchange.loop(), context.server::nanoTime, id -> put.apply(options.retryOf(id)))
+                .after(put.apply(options));
+    }
+
+    /** The same for a delete. */
+    <T> CompletableFuture<T> delete(DeleteOptions options, Function<DeleteOptions, CompletableFuture<T>> delete) {
+        return new RepeatedWrite<>(exchange.loop(), context.server::nanoTime, id -> delete.apply(options.retryOf(id)))
+                .after(delete.apply(options));
+    }
+
+    /**
+     * Changes the settings of the bucket, and then answers.
+     *
+     * @param change may run more than once, on any thread, and may refuse the request
+     */
+    void changeBucket(UnaryOperator<BucketSettings> change, Reply success) {
+        String owner = BucketAccess.ownerOf(bucketInfo().settings());
+        UnaryOperator<BucketSettings> guarded = settings -> {
+            // A slow client must not change the bucket that another user has made under this name meanwhile.
+            if (!BucketAccess.ownerOf(settings).equals(owner)) {
+                throw Failures.missing(request);
+            }
+            return change.apply(settings);
+        };
+        then(context.cluster.changeBucketAsync(request.bucket(), guarded), changed -> answer(success));
+    }
+
+    private static <T> T refusing(Refusable<T> step) {
+        try {
+            return step.get();
+        } catch (RefusedRequestException refused) {
+            throw Failures.explain(refused.problem());
+        }
+    }
+
+    private interface Refusable<T> {
+        T get() throws RefusedRequestException;
+    }
+}

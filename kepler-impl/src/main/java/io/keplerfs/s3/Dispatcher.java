@@ -1,0 +1,66 @@
+package io.keplerfs.s3;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.web.DiscardedBody;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Takes one request through the checks, in the order in which S3 reports errors, and then to its handler. Runs on the event loop.
+ *
+ * <ol>
+ *   <li>Is it an operation of S3?
+ *   <li>Who has signed it?
+ *   <li>Does the bucket exist? Strangers may learn that too.
+ *   <li>May the caller do it? Where that depends on the object, the handler asks.
+ * </ol>
+ *
+ * <p>The handler checks the rest. Only when it asks for the body does the client get {@code 100 Continue}.
+ */
+record Dispatcher(S3Context context, S3Exchange exchange) {
+    void begin() {
+        S3Request request = S3Request.parse(
+                exchange.request(),
+                context.server.options().tls().isPresent(),
+                exchange.address(),
+                context.options.domains(),
+                context.options.webDomains());
+        exchange.parsed = request;
+        Operation operation = Router.route(request);
+        exchange.operation = operation;
+        exchange.then(authenticate(request, operation), requester -> {
+            exchange.requester = requester;
+            authorize(request, operation, requester);
+        });
+    }
+
+    private CompletableFuture<Requester> authenticate(S3Request request, Operation operation) {
+        return operation == Operation.PREFLIGHT || operation == Operation.WEBSITE
+                ? completedFuture(Requester.ANONYMOUS)
+                : context.authentication.check(request);
+    }
+
+    private void authorize(S3Request request, Operation operation, Requester requester) {
+        if (operation == Operation.LIST_BUCKETS || operation == Operation.CREATE_BUCKET) {
+            Permissions.checkWithoutBucket(request, operation, requester);
+            admit(new Call(context, exchange, request, operation, requester, null));
+            return;
+        }
+        exchange.then(context.findBucket(request.bucket()), bucket -> {
+            Call call = new Call(context, exchange, request, operation, requester, bucket);
+            call.permissions().check();
+            admit(call);
+        });
+    }
+
+    private void admit(Call call) {
+        S3Request.checkKey(call.request().key());
+        exchange.admitted = true;
+        if (call.operation().body() == Operation.Body.NONE) {
+            exchange.receive(new DiscardedBody(
+                    context.server.limits().smallBytes(), () -> exchange.attempt(() -> Handlers.serve(call))));
+        } else {
+            Handlers.serve(call);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.keplerfs.s3;
+
+/** Knows which class serves which operation. */
+final class Handlers {
+    private Handlers() {}
+
+    static void serve(Call call) {
+        switch (call.operation()) {
+            // Buckets
+            case LIST_BUCKETS -> Buckets.list(call);
+            case CREATE_BUCKET -> Buckets.create(call);
+            case HEAD_BUCKET -> Buckets.head(call);
+            case DELETE_BUCKET -> Buckets.delete(call);
+            case GET_BUCKET_LOCATION -> Buckets.location(call);
+            case GET_BUCKET_VERSIONING -> BucketVersioning.get(call);
+            case PUT_BUCKET_VERSIONING -> BucketVersioning.put(call);
+
+            // Listings
+            case LIST_OBJECTS -> new Listing(call).objects();
+            case LIST_OBJECTS_V2 -> new Listing(call).objectsV2();
+            case LIST_OBJECT_VERSIONS -> new Listing(call).versions();
+
+            // Objects
+
+            // Multipart uploads
+
+            // Forms
+
+            // Access
+
+            // Browsers
+
+            // Tags, locks and lifecycle
+
+            // What KeplerFS does not have
+            case GET_BUCKET_ACCELERATE -> call.answer(Xml.of("AccelerateConfiguration"));
+            case GET_BUCKET_LOGGING -> call.answer(Xml.of("BucketLoggingStatus"));
+            case GET_BUCKET_NOTIFICATION -> call.answer(Xml.of("NotificationConfiguration"));
+            case GET_BUCKET_REQUEST_PAYMENT ->
+                call.answer(Xml.of("RequestPaymentConfiguration").with("Payer", "BucketOwner"));
+            case GET_BUCKET_ANALYTICS -> noConfigurations(call, "ListBucketAnalyticsConfigurationResult");
+            case GET_BUCKET_INVENTORY -> noConfigurations(call, "ListInventoryConfigurationsResult");
+            case GET_BUCKET_METRICS -> noConfigurations(call, "ListMetricsConfigurationsResult");
+            case GET_BUCKET_INTELLIGENT_TIERING ->
+                noConfigurations(call, "ListBucketIntelligentTieringConfigurationsOutput");
+            case GET_BUCKET_REPLICATION ->
+                throw S3Error.REPLICATION_CONFIGURATION_NOT_FOUND.because("KeplerFS replicates to no other bucket");
+            case GET_OBJECT_TORRENT -> throw S3Error.NO_SUCH_KEY.because("KeplerFS makes no torrents");
+            default -> throw S3Error.NOT_IMPLEMENTED.because("KeplerFS does not implement " + call.operation());
+        }
+    }
+
+    /** With an id the request asks for one configuration, and without for the list of all. */
+    private static void noConfigurations(Call call, String list) {
+        if (call.request().hasParameter("id")) {
+            throw S3Error.NO_SUCH_CONFIGURATION.because("the bucket has no such configuration");
+        }
+        call.answer(Xml.of(list).with("IsTruncated", false));
+    }
+}

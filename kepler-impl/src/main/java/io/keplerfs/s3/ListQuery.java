@@ -1,0 +1,54 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.ListOptions;
+import io.keplerfs.wire.PercentEncoding;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What all listings of keys are asked with.
+ *
+ * @param delimiter empty for none
+ * @param pageSize 0 asks for an empty page that is not truncated
+ * @param encodes whether keys are answered in percent-encoding, because XML cannot carry every character
+ */
+record ListQuery(String prefix, String delimiter, int pageSize, boolean encodes) {
+    /** @param sizeParameter name of the parameter with the size of the page */
+    static ListQuery of(S3Request request, String sizeParameter) {
+        String delimiter = request.parameter("delimiter").orElse("");
+        Optional<String> encoding = request.parameter("encoding-type");
+        if (encoding.filter(name -> !name.equals("url")).isPresent()) {
+            throw S3Error.INVALID_ARGUMENT.because("encoding-type must be url");
+        } else if (request.hasParameter("allow-unordered") && !delimiter.isEmpty()) {
+            throw S3Error.INVALID_ARGUMENT.because("allow-unordered and a delimiter exclude each other");
+        }
+        return new ListQuery(
+                request.parameter("prefix").orElse(""),
+                delimiter,
+                request.count(sizeParameter, ListOptions.MAX_PAGE_SIZE),
+                encoding.isPresent());
+    }
+
+    /** @param after empty for the first page */
+    ListOptions options(String after) {
+        ListOptions options = ListOptions.prefix(prefix).withPageSize(pageSize);
+        options = delimiter.isEmpty() ? options : options.withDelimiter(delimiter);
+        return after.isEmpty() ? options : options.withAfter(after);
+    }
+
+    String encode(String key) {
+        return encodes ? PercentEncoding.PATH.encode(key) : key;
+    }
+
+    /** Adds the elements that repeat the query, but for prefix and size. */
+    Xml echo(Xml result) {
+        return result.with("Delimiter", delimiter.isEmpty() ? null : encode(delimiter))
+                .with("EncodingType", encodes ? "url" : null);
+    }
+
+    List<Xml> commonPrefixes(List<String> prefixes) {
+        return prefixes.stream()
+                .map(common -> Xml.of("CommonPrefixes", Xml.leaf("Prefix", encode(common))))
+                .toList();
+    }
+}

@@ -1,0 +1,46 @@
+package io.keplerfs.s3;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.web.WebExchange;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Repeats a write whose outcome is unknown under the same id, so that it happens once at most. A client of S3 cannot do that: its
+ * own retry is a new write, and a conditional one would fail on the result of the first.
+ *
+ * @param again repeats the write with this id
+ */
+record RepeatedWrite<T>(
+        ScheduledExecutorService timer, LongSupplier nanoClock, Function<VersionId, CompletableFuture<T>> again) {
+    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration PAUSE = Duration.ofMillis(250);
+
+    CompletableFuture<T> after(CompletableFuture<T> first) {
+        return first.exceptionallyCompose(
+                failure -> WebExchange.unwrap(failure) instanceof IndeterminateException unknown
+                        ? repeat(unknown, nanoClock.getAsLong() + PATIENCE.toNanos())
+                        : failedFuture(failure));
+    }
+
+    private CompletableFuture<T> repeat(IndeterminateException unknown, long deadlineNanos) {
+        CompletableFuture<VersionId> paused = new CompletableFuture<>();
+        var unused = timer.schedule(() -> paused.complete(unknown.version()), PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+        return paused.thenCompose(again).exceptionallyCompose(failure -> {
+            Throwable outcome = WebExchange.unwrap(failure);
+            // A retry that has reached nobody says nothing about the first attempt.
+            if (!(outcome instanceof IndeterminateException || outcome instanceof UnavailableException)) {
+                return failedFuture(outcome);
+            }
+            return nanoClock.getAsLong() - deadlineNanos < 0 ? repeat(unknown, deadlineNanos) : failedFuture(unknown);
+        });
+    }
+}

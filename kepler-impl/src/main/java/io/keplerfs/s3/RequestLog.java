@@ -1,0 +1,88 @@
+package io.keplerfs.s3;
+
+import com.google.common.base.Ascii;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.values.Measure;
+import io.keplerfs.web.AuditWriter;
+import io.keplerfs.web.RequestCounts;
+import io.keplerfs.web.WebExchange;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Counts the requests that have ended. The audit log gets each refused caller and each change of a bucket. Thread-safe. */
+final class RequestLog {
+    private final RequestCounts<Kind> counts = new RequestCounts<>("kepler_s3", Kind::labels);
+    private final AuditWriter audit;
+    private final boolean auditsWrites;
+
+    /** @param operation null for a request that asks for none */
+    private record Kind(@Nullable Operation operation, int status) {
+        String labels() {
+            return "operation=\"" + Objects.toString(operation, "none") + "\",status=\"" + WebExchange.outcome(status)
+                    + "\"";
+        }
+    }
+
+    RequestLog(AuditWriter audit, boolean auditsWrites) {
+        this.audit = audit;
+        this.auditsWrites = auditsWrites;
+    }
+
+    List<Measure> measures() {
+        return counts.measures();
+    }
+
+    void record(S3Exchange exchange, int status) {
+        Operation operation = exchange.operation;
+        S3Request request = exchange.parsed;
+        counts.add(new Kind(operation, status), exchange.elapsedNanos());
+        boolean refused = status == HttpResponseStatus.FORBIDDEN.code();
+        if (operation == null || request == null || !(refused || (exchange.admitted && isWanted(operation)))) {
+            return;
+        }
+        AuditWriter.Who who =
+                new AuditWriter.Who(exchange.requester.key().map(AccessKey::id).orElse(""), Optional.empty());
+        Consumer<JsonObject> details = line -> describe(exchange, request, status, line);
+        if (refused || exchange.requester.isAnonymous()) {
+            audit.writeLimited(refused ? "refusal" : "change", exchange, who, details);
+        } else {
+            audit.write(exchange, who, details);
+        }
+    }
+
+    private boolean isWanted(Operation operation) {
+        return switch (operation.method()) {
+            case "PUT", "DELETE" -> auditsWrites || operation.level() == Operation.Level.BUCKET;
+            case "POST" -> auditsWrites;
+            default -> false;
+        };
+    }
+
+    private static void describe(S3Exchange exchange, S3Request request, int status, JsonObject line) {
+        line.addProperty("route", "s3:" + exchange.operation);
+        line.addProperty("bucket", shortened(request.bucket()));
+        line.addProperty("key", exchange.admitted ? request.key() : shortened(request.key()));
+        line.addProperty("status", status);
+        S3Error error = exchange.error;
+        if (error != null) {
+            line.addProperty("error", error.code());
+        }
+        request.parameter("versionId").ifPresent(id -> line.addProperty("versionId", shortened(id)));
+        request.header("x-amz-copy-source").ifPresent(source -> {
+            JsonArray sources = new JsonArray();
+            sources.add(shortened(source));
+            line.add("from", sources);
+        });
+        line.addProperty("requestId", exchange.id());
+    }
+
+    private static String shortened(String name) {
+        return Ascii.truncate(name, AuditWriter.MAX_REFUSED_NAME, "...");
+    }
+}

@@ -1,0 +1,68 @@
+package io.keplerfs.s3;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.access.Authenticator;
+import io.keplerfs.access.KeyCache;
+import io.keplerfs.access.Users;
+import io.keplerfs.values.S3Options;
+import io.keplerfs.web.WebExchange;
+import io.keplerfs.web.WebServer;
+import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
+
+/** Holds what all requests to one endpoint share. Thread-safe. */
+final class S3Context {
+    final WebServer server;
+    final S3Options options;
+    final KeplerCluster cluster;
+    final RandomGenerator random;
+    final Authentication authentication;
+
+    final RequestLog log;
+    private final KeyCache keys;
+
+    /** Starts anywhere, so that the ids of nodes and of their runs differ. */
+    private final AtomicLong requestIds;
+
+    S3Context(
+            WebServer server,
+            S3Options options,
+            KeplerCluster cluster,
+            Authenticator authenticator,
+            RandomGenerator random,
+            boolean auditsWrites) {
+        this.server = server;
+        this.options = options;
+        this.cluster = cluster;
+        this.random = random;
+        this.authentication = new Authentication(authenticator, server.options().wallClock(), options.signatureV2());
+        this.keys = authenticator.keys();
+        this.log = new RequestLog(server.audit(), auditsWrites);
+        this.requestIds = new AtomicLong(random.nextLong());
+    }
+
+    /** The users as the node knows them now. */
+    Users users() {
+        return keys.users();
+    }
+
+    String newRequestId() {
+        return HexFormat.of().toHexDigits(requestIds.incrementAndGet());
+    }
+
+    /** Fails with NoSuchBucket, also for a name that no bucket can have. */
+    CompletableFuture<BucketInfo> findBucket(String name) {
+        return cluster.bucketInfoAsync(name).exceptionallyCompose(failure -> {
+            Throwable outcome = WebExchange.unwrap(failure);
+            boolean missing = outcome instanceof NotFoundException || outcome instanceof InvalidRequestException;
+            return failedFuture(missing ? S3Error.NO_SUCH_BUCKET.because("the bucket does not exist") : outcome);
+        });
+    }
+}

@@ -1,0 +1,152 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.web.HttpConnection;
+import io.keplerfs.web.Problem;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
+import io.keplerfs.web.WebExchange;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One request to the S3 port as its connection sees it: who pays for it, and what each answer looks like. Thread-safe. */
+final class S3Exchange extends WebExchange {
+    private static final Logger log = LoggerFactory.getLogger(S3Exchange.class);
+
+    private final S3Context context;
+    private final String id;
+
+    /** The {@link Dispatcher} sets this and the next fields as it learns them. */
+    volatile @Nullable S3Request parsed;
+
+    volatile @Nullable Operation operation;
+    volatile Requester requester = Requester.ANONYMOUS;
+
+    /** What every answer gets besides its own headers, also an error. */
+    volatile Map<String, String> corsHeaders = Map.of();
+
+    /** Whether the request has reached its handler. */
+    volatile boolean admitted;
+
+    /** Whether the bytes of an object flow. */
+    volatile boolean transfers;
+
+    /** The error that was answered, for the audit log. */
+    volatile @Nullable S3Error error;
+
+    S3Exchange(HttpConnection connection, HttpRequest head, S3Context context) {
+        super(connection, head);
+        this.context = context;
+        this.id = context.newRequestId();
+    }
+
+    String id() {
+        return id;
+    }
+
+    @Override
+    protected void serve() {
+        new Dispatcher(context, this).begin();
+    }
+
+    /** Anonymous callers are strangers. Only their transfers, which need reserved memory, share one account. */
+    @Override
+    protected String payer() {
+        return requester.key().map(AccessKey::id).orElse(transfers ? "anonymous callers of S3" : "");
+    }
+
+    @Override
+    protected void answerFailure(Throwable failure) {
+        S3Request request = parsed;
+        if (request != null && unwrap(failure) instanceof NotFoundException) {
+            // The store does not say whether the bucket was deleted meanwhile.
+            then(context.findBucket(request.bucket()), bucket -> fail(Failures.missing(request)));
+        } else {
+            answerAfterBody(replyTo(failure));
+        }
+    }
+
+    Reply replyTo(Throwable failure) {
+        return replyTo(Failures.explain(failure).orElseGet(() -> internal(failure)));
+    }
+
+    @Override
+    protected Reply replyTo(Problem problem) {
+        return replyTo(Failures.explain(problem));
+    }
+
+    /** The details are for operators, so the client gets only the id of the line in the log. */
+    private S3Exception internal(Throwable failure) {
+        log.error("{} failed unexpectedly (request id {})", this, id, unwrap(failure));
+        return S3Error.INTERNAL_ERROR.because(
+                "node " + node() + " failed unexpectedly. Its log has the cause under " + id);
+    }
+
+    private Reply replyTo(S3Exception refusal) {
+        error = refusal.error();
+        Xml document = Xml.of("Error")
+                .with("Code", refusal.error().code())
+                .with("Message", refusal.getMessage())
+                .with("Resource", RequestText.printable(path()))
+                .with("RequestId", id)
+                .with("HostId", node());
+        Reply reply = Replies.xml(HttpResponseStatus.valueOf(refusal.error().status()), document.toPlainDocument());
+        refusal.headers().forEach(reply.headers()::set);
+        return reply;
+    }
+
+    @Override
+    protected void addHeaders(HttpHeaders response) {
+        response.set("x-amz-request-id", id).set("x-amz-id-2", node()).set("Server", "KeplerFS");
+        corsHeaders.forEach(response::set);
+        respell(response, "Date");
+        respell(response, "Content-Length");
+        respell(response, "Connection");
+    }
+
+    /** Some clients know a header only as AWS spells it. */
+    private static void respell(HttpHeaders response, String name) {
+        String value = response.get(name);
+        if (value != null) {
+            response.set(name, value);
+        }
+    }
+
+    @Override
+    protected void ended(int status) {
+        context.log.record(this, status);
+    }
+
+    EventExecutor loop() {
+        return connection().context().executor();
+    }
+
+    /** Answers with the result of long work. See {@link SlowAnswer}. */
+    void answerWhenDone(CompletableFuture<Reply> result) {
+        new SlowAnswer(this, connection()).await(result);
+    }
+
+    private String node() {
+        return context.server.options().label();
+    }
+
+    private String path() {
+        String target = request().uri();
+        int query = target.indexOf('?');
+        return query < 0 ? target : target.substring(0, query);
+    }
+
+    /** Method and path for the log. The query may hold a signature. */
+    @Override
+    public String toString() {
+        return RequestText.printable(request().method().name() + " " + path());
+    }
+}

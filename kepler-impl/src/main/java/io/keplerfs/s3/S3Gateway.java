@@ -1,0 +1,48 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.access.Authenticator;
+import io.keplerfs.values.Measure;
+import io.keplerfs.values.S3Options;
+import io.keplerfs.web.HttpConnection;
+import io.keplerfs.web.WebExchange;
+import io.keplerfs.web.WebServer;
+import io.keplerfs.web.WebService;
+import io.netty.handler.codec.http.HttpRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** Serves the S3 API of docs/s3.md for one cluster, on a port of a {@link WebServer}. */
+public final class S3Gateway implements WebService {
+    private final S3Context context;
+
+    /**
+     * @param random unpredictable and thread-safe
+     * @param auditsWrites whether the audit log also gets every change of an object
+     */
+    public S3Gateway(
+            WebServer server,
+            S3Options options,
+            KeplerCluster cluster,
+            Authenticator authenticator,
+            RandomGenerator random,
+            boolean auditsWrites) {
+        this.context = new S3Context(server, options, cluster, authenticator, random, auditsWrites);
+    }
+
+    /** Returns the port when it is bound. */
+    public int listen() throws IOException {
+        return context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
+    }
+
+    @Override
+    public WebExchange open(HttpConnection connection, HttpRequest head) {
+        return new S3Exchange(connection, head, context);
+    }
+
+    @Override
+    public List<Measure> measures() {
+        return context.log.measures();
+    }
+}
