@@ -25,7 +25,7 @@ final class AccessNotes {
         }
         return ownership.isEmpty()
                 ? noted
-                : noted.withNote("s3.ownership", ownership.get().toXml().toString());
+                : BucketDocument.OWNERSHIP.set(noted, ownership.get().toXml().toString());
     }
 
     /** Whether a bucket that exists has the owner and the ACL that CreateBucket has asked for. */

@@ -118,7 +118,7 @@ record AclReader(String owner, String bucketOwner, Users users) {
     /** An owner may have lost its last key. Clients must still be able to put back the ACL that they got. */
     private String byId(String id) {
         if (!id.equals(owner) && users.byId(id).isEmpty()) {
-            throw S3Error.INVALID_ARGUMENT.because("no user has the id '" + id + "'");
+            throw S3Error.INVALID_ARGUMENT.because("no user has the id '" + id + "'. A new user is known within 5 s");
         }
         return id;
     }

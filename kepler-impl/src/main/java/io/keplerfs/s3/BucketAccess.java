@@ -1,6 +1,5 @@
 package io.keplerfs.s3;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
@@ -9,7 +8,6 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.Notes;
 import io.keplerfs.access.Users;
 import io.keplerfs.policy.Policy;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -38,20 +36,22 @@ record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, PublicAcce
     }
 
     private static BucketAccess parse(String bucket, BucketSettings settings) {
-        Map<String, String> notes = settings.notes();
         String owner = ownerOf(settings);
         return new BucketAccess(
                 owner,
-                acl(Optional.ofNullable(notes.get(ACL)), owner),
-                xml(notes, "s3.ownership").map(ObjectOwnership::parse).orElse(ObjectOwnership.OBJECT_WRITER),
-                xml(notes, "s3.publicAccessBlock").map(PublicAccessBlock::parse).orElse(PublicAccessBlock.NONE),
-                Optional.ofNullable(notes.get("s3.policy"))
+                acl(Optional.ofNullable(settings.notes().get(ACL)), owner),
+                BucketDocument.OWNERSHIP
+                        .xml(settings)
+                        .map(ObjectOwnership::parse)
+                        .orElse(ObjectOwnership.OBJECT_WRITER),
+                BucketDocument.PUBLIC_ACCESS_BLOCK
+                        .xml(settings)
+                        .map(PublicAccessBlock::parse)
+                        .orElse(PublicAccessBlock.NONE),
+                BucketDocument.POLICY
+                        .text(settings)
                         .map(text -> Policy.parse(bucket, text))
                         .orElse(Policy.NONE));
-    }
-
-    private static Optional<Xml> xml(Map<String, String> notes, String name) {
-        return Optional.ofNullable(notes.get(name)).map(text -> Xml.parse(text.getBytes(UTF_8)));
     }
 
     private static Acl acl(Optional<String> note, String owner) {

@@ -3,6 +3,7 @@ package io.keplerfs.s3;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.web.DiscardedBody;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -26,6 +27,20 @@ record Dispatcher(S3Context context, S3Exchange exchange) {
                 context.options.domains(),
                 context.options.webDomains());
         exchange.parsed = request;
+        if (!request.hasHeader(CorsRules.ORIGIN) || request.bucket().isEmpty()) {
+            route(request);
+            return;
+        }
+        // A page can read why its signature was refused only if that answer has the CORS headers of the bucket.
+        exchange.then(
+                context.findBucket(request.bucket()).handle((bucket, missing) -> Optional.ofNullable(bucket)),
+                found -> {
+                    found.ifPresent(bucket -> exchange.corsHeaders = Cors.headers(request, bucket));
+                    route(request);
+                });
+    }
+
+    private void route(S3Request request) {
         Operation operation = Router.route(request);
         exchange.operation = operation;
         exchange.then(authenticate(request, operation), requester -> {
@@ -47,6 +62,7 @@ record Dispatcher(S3Context context, S3Exchange exchange) {
             return;
         }
         exchange.then(context.findBucket(request.bucket()), bucket -> {
+            exchange.corsHeaders = Cors.headers(request, bucket);
             Call call = new Call(context, exchange, request, operation, requester, bucket);
             call.permissions().check();
             admit(call);

@@ -27,8 +27,24 @@ final class Handlers {
             // Forms
 
             // Access
+            case GET_BUCKET_ACL -> Acls.getOfBucket(call);
+            case PUT_BUCKET_ACL -> Acls.putOfBucket(call);
+            case GET_BUCKET_POLICY -> BucketDocument.POLICY.get(call);
+            case PUT_BUCKET_POLICY -> AccessSettings.putPolicy(call);
+            case DELETE_BUCKET_POLICY -> BucketDocument.POLICY.delete(call);
+            case GET_BUCKET_POLICY_STATUS -> AccessSettings.policyStatus(call);
+            case GET_PUBLIC_ACCESS_BLOCK -> BucketDocument.PUBLIC_ACCESS_BLOCK.get(call);
+            case PUT_PUBLIC_ACCESS_BLOCK -> AccessSettings.putPublicAccessBlock(call);
+            case DELETE_PUBLIC_ACCESS_BLOCK -> BucketDocument.PUBLIC_ACCESS_BLOCK.delete(call);
+            case GET_BUCKET_OWNERSHIP_CONTROLS -> BucketDocument.OWNERSHIP.get(call);
+            case PUT_BUCKET_OWNERSHIP_CONTROLS -> AccessSettings.putOwnership(call);
+            case DELETE_BUCKET_OWNERSHIP_CONTROLS -> BucketDocument.OWNERSHIP.delete(call);
 
             // Browsers
+            case GET_BUCKET_CORS -> BucketDocument.CORS.get(call);
+            case PUT_BUCKET_CORS -> Cors.put(call);
+            case DELETE_BUCKET_CORS -> BucketDocument.CORS.delete(call);
+            case PREFLIGHT -> Cors.preflight(call);
 
             // Tags, locks and lifecycle
 

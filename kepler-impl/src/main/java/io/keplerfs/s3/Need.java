@@ -67,6 +67,8 @@ enum Need {
                     COMPLETE_MULTIPART_UPLOAD,
                     ABORT_MULTIPART_UPLOAD -> TO_WRITE;
             case DELETE_OBJECT, DELETE_OBJECTS -> onVersion ? TO_DELETE_VERSION : TO_WRITE;
+            // A policy may hold a secret, such as the Referer that a proxy sends.
+            case GET_BUCKET_POLICY -> TO_MANAGE;
             case GET_BUCKET_ACL -> TO_READ_BUCKET_ACL;
             case PUT_BUCKET_ACL -> TO_WRITE_BUCKET_ACL;
             case GET_OBJECT, HEAD_OBJECT, GET_OBJECT_ATTRIBUTES, WEBSITE -> TO_READ_OBJECT;

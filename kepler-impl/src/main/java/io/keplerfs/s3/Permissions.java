@@ -63,7 +63,7 @@ final class Permissions {
 
     /**
      * Runs before every handler. It leaves three cases to the handler, which must then call another check: operations that depend on
-     * the object, the keys of DeleteObjects, and a form whose key is still unread.
+     * the object, the keys of DeleteObjects, and a form whose key is still unread. A preflight needs no permission.
      */
     void check() {
         checkExpectedOwner("x-amz-expected-bucket-owner");
@@ -71,7 +71,7 @@ final class Permissions {
         boolean later = need(facts).isAboutObject()
                 || operation == Operation.DELETE_OBJECTS
                 || (operation == Operation.POST_OBJECT && key.isEmpty());
-        if (!later) {
+        if (!later && operation != Operation.PREFLIGHT) {
             require(key, facts);
         }
     }

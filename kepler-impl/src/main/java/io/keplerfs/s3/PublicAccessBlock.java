@@ -13,7 +13,9 @@ import com.google.common.base.Ascii;
 record PublicAccessBlock(boolean blocksAcls, boolean ignoresAcls, boolean blocksPolicy, boolean restrictsPolicy) {
     static final PublicAccessBlock NONE = new PublicAccessBlock(false, false, false, false);
 
+    /** Refuses unknown elements, because a typo would leave the bucket open. */
     static PublicAccessBlock parse(Xml block) {
+        Elements.only(block, "BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets");
         return new PublicAccessBlock(
                 isOn(block, "BlockPublicAcls"),
                 isOn(block, "IgnorePublicAcls"),

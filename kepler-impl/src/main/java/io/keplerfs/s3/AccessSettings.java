@@ -1,0 +1,79 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Utf8;
+import io.keplerfs.policy.MalformedPolicyException;
+import io.keplerfs.policy.Policy;
+
+/**
+ * Serves the policy of a bucket, its public-access block and its ownership. A check against another setting runs inside the change, so
+ * that two requests cannot pass each other.
+ */
+final class AccessSettings {
+    /** The limit of AWS. It also bounds the work for each request to the bucket. */
+    private static final int MAX_POLICY_BYTES = 20 << 10;
+
+    private AccessSettings() {}
+
+    static void putPolicy(Call call) {
+        String bucket = call.request().bucket();
+        call.bytes(bytes -> {
+            String text = policyText(bytes);
+            boolean isPublic = parse(bucket, text).isPublic();
+            call.changeBucket(
+                    settings -> {
+                        if (isPublic
+                                && BucketAccess.of(bucket, settings).block().blocksPolicy()) {
+                            throw S3Error.ACCESS_DENIED.because(
+                                    "the setting BlockPublicPolicy of the bucket refuses a public policy");
+                        }
+                        return BucketDocument.POLICY.set(settings, text);
+                    },
+                    Replies.noContent());
+        });
+    }
+
+    private static String policyText(byte[] bytes) {
+        if (bytes.length > MAX_POLICY_BYTES) {
+            throw S3Error.POLICY_TOO_LARGE.because(
+                    "the policy has " + bytes.length + " bytes, allowed are " + MAX_POLICY_BYTES);
+        } else if (!Utf8.isWellFormed(bytes)) {
+            throw S3Error.MALFORMED_POLICY.because("the policy is not UTF-8");
+        }
+        return new String(bytes, UTF_8);
+    }
+
+    private static Policy parse(String bucket, String text) {
+        try {
+            return Policy.parse(bucket, text);
+        } catch (MalformedPolicyException malformed) {
+            throw new S3Exception(S3Error.MALFORMED_POLICY, String.valueOf(malformed.getMessage()), malformed);
+        }
+    }
+
+    static void policyStatus(Call call) {
+        BucketAccess access = BucketAccess.of(call.bucketInfo());
+        call.answer(Xml.of("PolicyStatus")
+                .with("IsPublic", access.acl().isPublic() || access.policy().isPublic()));
+    }
+
+    static void putPublicAccessBlock(Call call) {
+        BucketDocument.PUBLIC_ACCESS_BLOCK.put(
+                call, sent -> PublicAccessBlock.parse(sent).toXml());
+    }
+
+    static void putOwnership(Call call) {
+        call.xml("OwnershipControls", sent -> {
+            ObjectOwnership ownership = ObjectOwnership.parse(sent);
+            call.changeBucket(
+                    settings -> {
+                        BucketAccess access = BucketAccess.of(call.request().bucket(), settings);
+                        ownership.checkFits(access.acl(), access.owner());
+                        return BucketDocument.OWNERSHIP.set(
+                                settings, ownership.toXml().toString());
+                    },
+                    Replies.ok());
+        });
+    }
+}
