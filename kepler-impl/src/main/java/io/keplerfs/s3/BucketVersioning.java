@@ -7,10 +7,12 @@ import io.keplerfs.values.VersionId;
 
 /** Reads and sets whether a bucket keeps versions, and names versions as S3 does. */
 final class BucketVersioning {
+    static final String ID_HEADER = "x-amz-version-id";
+
     private static final String ROOT = "VersioningConfiguration";
 
     /** The id of a version that was written while versioning was off or suspended. */
-    private static final String NULL_ID = "null";
+    static final String NULL_ID = "null";
 
     private BucketVersioning() {}
 

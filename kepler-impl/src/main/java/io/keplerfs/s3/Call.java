@@ -158,6 +158,11 @@ final class Call {
         return pipe;
     }
 
+    /** The error for a failure that does not end the request. An unexpected one is logged. */
+    S3Exception explain(Throwable failure) {
+        return exchange.explain(failure);
+    }
+
     void answer(Reply reply) {
         exchange.answerAfterBody(reply);
     }

@@ -68,6 +68,14 @@ record Checksum(ChecksumAlgorithm algorithm, String value) {
         }
     }
 
+    Xml toXml() {
+        return Xml.leaf(algorithm.element(), value);
+    }
+
+    Xml addWithTypeTo(Xml parent) {
+        return parent.with(toXml()).with("ChecksumType", type());
+    }
+
     private byte[] bytes() {
         return Base64.getDecoder().decode(value);
     }

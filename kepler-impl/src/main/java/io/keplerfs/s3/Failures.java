@@ -1,5 +1,7 @@
 package io.keplerfs.s3;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.common.base.Throwables;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
@@ -10,6 +12,8 @@ import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.WebExchange;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Says in the words of S3 why the store or the connection has refused a request. A handler that knows better says so itself. */
 final class Failures {
@@ -77,5 +81,20 @@ final class Failures {
         return request.hasParameter("versionId")
                 ? S3Error.NO_SUCH_VERSION.because("the version does not exist")
                 : S3Error.NO_SUCH_KEY.because("the key does not exist");
+    }
+
+    /** For {@link CompletableFuture#exceptionallyCompose}: reacts to one type of failure, and leaves the others as they are. */
+    static <T, E extends Throwable> Function<Throwable, CompletableFuture<T>> on(
+            Class<E> type, Function<E, CompletableFuture<T>> reaction) {
+        return failure -> {
+            Throwable outcome = WebExchange.unwrap(failure);
+            return type.isInstance(outcome) ? reaction.apply(type.cast(outcome)) : failedFuture(failure);
+        };
+    }
+
+    /** As {@link #on}, for a failure that means this error in one step of a handler. */
+    static <T> Function<Throwable, CompletableFuture<T>> as(
+            Class<? extends Throwable> type, S3Error error, String message) {
+        return on(type, outcome -> failedFuture(new S3Exception(error, message, outcome)));
     }
 }

@@ -21,8 +21,26 @@ final class Handlers {
             case LIST_OBJECT_VERSIONS -> new Listing(call).versions();
 
             // Objects
+            case PUT_OBJECT -> ObjectPuts.put(call);
+            case COPY_OBJECT -> ObjectCopy.serve(call);
+            case GET_OBJECT, HEAD_OBJECT -> ObjectRead.serve(call);
+            case GET_OBJECT_ATTRIBUTES -> ObjectAttributes.serve(call);
+            case DELETE_OBJECT -> ObjectDeletes.deleteOne(call);
+            case DELETE_OBJECTS -> ObjectDeletes.deleteMany(call);
 
             // Multipart uploads
+            case CREATE_MULTIPART_UPLOAD -> MultipartUploads.create(call);
+            case UPLOAD_PART -> PartWrite.put(call);
+            case UPLOAD_PART_COPY -> PartWrite.copy(call);
+            case COMPLETE_MULTIPART_UPLOAD -> MultipartCompletion.serve(call);
+            case ABORT_MULTIPART_UPLOAD -> MultipartUploads.abort(call);
+            case LIST_PARTS -> MultipartUploads.listParts(call);
+            case LIST_MULTIPART_UPLOADS -> new UploadListing(call).answer();
+
+            // Encryption
+            case GET_BUCKET_ENCRYPTION -> BucketDocument.ENCRYPTION.get(call);
+            case PUT_BUCKET_ENCRYPTION -> BucketEncryption.put(call);
+            case DELETE_BUCKET_ENCRYPTION -> BucketDocument.ENCRYPTION.delete(call);
 
             // Forms
 

@@ -12,9 +12,11 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** Keeps the headers with which a client describes an object, and gives them back with each read. */
@@ -119,8 +121,7 @@ final class ObjectHeaders {
     /** Adds all that the writer has said about the object. The native API can store any text, so nothing is sent unchecked. */
     static void describe(FileInfo object, HttpHeaders answer) {
         answer.set("Content-Type", object.contentType().strip());
-        KEPT.forEach((name, note) -> note.in(object.notes())
-                .ifPresent(value -> answer.set(name, IN_VALUE.retainFrom(value).strip())));
+        describeKept(KEPT.keySet(), object.notes(), answer);
         ObjectNote.STORAGE_CLASS
                 .in(object.notes())
                 .filter(IN_NAME::matchesAllOf)
@@ -132,6 +133,20 @@ final class ObjectHeaders {
             } else {
                 answer.set("x-amz-missing-meta", ++missing);
             }
+        }
+    }
+
+    /** Adds what a cache needs from an answer 304. */
+    static void describeCaching(Notes notes, HttpHeaders answer) {
+        describeKept(List.of("Cache-Control", "Expires"), notes, answer);
+    }
+
+    private static void describeKept(Collection<String> names, Notes notes, HttpHeaders answer) {
+        for (String name : names) {
+            Objects.requireNonNull(KEPT.get(name))
+                    .in(notes)
+                    .ifPresent(
+                            value -> answer.set(name, IN_VALUE.retainFrom(value).strip()));
         }
     }
 
@@ -156,7 +171,7 @@ final class ObjectHeaders {
         return overrides;
     }
 
-    static void describe(Checksum checksum, Checksum.Type type, HttpHeaders answer) {
+    static void describeChecksum(Checksum checksum, Checksum.Type type, HttpHeaders answer) {
         answer.set(checksum.algorithm().header(), checksum.value()).set("x-amz-checksum-type", type.name());
     }
 }

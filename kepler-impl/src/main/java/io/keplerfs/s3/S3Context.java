@@ -25,6 +25,7 @@ final class S3Context {
     final RandomGenerator random;
     final Authentication authentication;
 
+    final EncryptionKeys encryptionKeys;
     final RequestLog log;
     private final KeyCache keys;
 
@@ -44,6 +45,8 @@ final class S3Context {
         this.random = random;
         this.authentication = new Authentication(authenticator, server.options().wallClock(), options.signatureV2());
         this.keys = authenticator.keys();
+        this.encryptionKeys =
+                new EncryptionKeys(options.keyFile().map(KeyFile::read).orElse(KeyFile.NONE), random);
         this.log = new RequestLog(server.audit(), auditsWrites);
         this.requestIds = new AtomicLong(random.nextLong());
     }

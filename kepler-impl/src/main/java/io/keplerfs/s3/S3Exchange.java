@@ -75,7 +75,11 @@ final class S3Exchange extends WebExchange {
     }
 
     Reply replyTo(Throwable failure) {
-        return replyTo(Failures.explain(failure).orElseGet(() -> internal(failure)));
+        return replyTo(explain(failure));
+    }
+
+    S3Exception explain(Throwable failure) {
+        return Failures.explain(failure).orElseGet(() -> internal(failure));
     }
 
     @Override

@@ -1,0 +1,43 @@
+package io.keplerfs.s3;
+
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * What is known about the plain text of an object or a part after its last byte.
+ *
+ * @param md5 in hexadecimal digits
+ */
+record ContentHashes(String md5, Optional<Checksum> checksum) {
+    static ContentHashes of(VerifiedBody body) {
+        return new ContentHashes(body.md5(), body.checksum());
+    }
+
+    /** Hashes stored bytes while a copy reads them. */
+    static final class Reader extends TappedStream {
+        private final Digest md5 = ChecksumAlgorithm.MD5.start();
+        private final Optional<ChecksumAlgorithm> algorithm;
+        private final Optional<Digest> checksum;
+
+        Reader(InputStream source, Optional<ChecksumAlgorithm> algorithm) {
+            super(source);
+            this.algorithm = algorithm;
+            this.checksum = algorithm.map(ChecksumAlgorithm::start);
+        }
+
+        @Override
+        void tap(byte[] bytes, int from, int length) {
+            md5.update(ByteBuffer.wrap(bytes, from, length));
+            checksum.ifPresent(digest -> digest.update(ByteBuffer.wrap(bytes, from, length)));
+        }
+
+        /** Call it once, at the end of the stream. */
+        ContentHashes finish() {
+            return new ContentHashes(
+                    HexFormat.of().formatHex(md5.finish()),
+                    checksum.map(digest -> Checksum.of(algorithm.orElseThrow(), digest.finish())));
+        }
+    }
+}

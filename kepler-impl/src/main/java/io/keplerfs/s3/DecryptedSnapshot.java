@@ -1,0 +1,45 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.PartInfo;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads the plain text of an encrypted object. Thread-safe.
+ *
+ * @param salts by the offset at which their part begins
+ */
+record DecryptedSnapshot(FileSnapshot stored, DataKey key, NavigableMap<Long, String> salts) implements FileSnapshot {
+    /** @param parts empty for an object of one put */
+    static FileSnapshot of(FileSnapshot stored, DataKey key, List<ObjectPart> parts) {
+        NavigableMap<Long, String> salts = new TreeMap<>(Map.of(0L, Encryption.WHOLE));
+        parts.forEach(part -> salts.put(part.range().first(), part.tag().salt()));
+        return new DecryptedSnapshot(stored, key, salts);
+    }
+
+    @Override
+    public FileInfo info() {
+        return stored.info();
+    }
+
+    @Override
+    public InputStream stream(long offset, long length) {
+        return new Keystream(key, salts, offset).apply(stored.stream(offset, length));
+    }
+
+    @Override
+    public CompletableFuture<byte[]> readAsync(long offset, int length) {
+        return stored.readAsync(offset, length).thenApply(bytes -> new Keystream(key, salts, offset).apply(bytes));
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        return stored.partsAsync();
+    }
+}

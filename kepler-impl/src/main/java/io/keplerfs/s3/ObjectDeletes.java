@@ -1,0 +1,162 @@
+package io.keplerfs.s3;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileVersion;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.web.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+
+/** Serves DeleteObject and DeleteObjects. */
+final class ObjectDeletes {
+    private static final int MAX_KEYS = 1000;
+
+    /** What a key and its result hold in memory, about. */
+    private static final int BYTES_PER_KEY = 256;
+
+    /** Deletes of one request that run at a time. They share the fsyncs of their owners. */
+    private static final int PARALLEL = 16;
+
+    /**
+     * One key of a request.
+     *
+     * @param etag that the current version must have, or {@code *}
+     * @param comparesMore whether the request also wants the size or the time compared, as only directory buckets of AWS do
+     */
+    private record Target(String key, Optional<String> versionId, Optional<String> etag, boolean comparesMore) {
+        static Target of(S3Request request) {
+            return new Target(
+                    request.key(),
+                    request.parameter("versionId"),
+                    request.header("If-Match"),
+                    request.hasHeader("x-amz-if-match-size") || request.hasHeader("x-amz-if-match-last-modified-time"));
+        }
+
+        static Target of(Xml object) {
+            return new Target(
+                    object.required("Key").text(),
+                    object.text("VersionId").filter(id -> !id.isEmpty()),
+                    object.text("ETag").filter(etag -> !etag.isEmpty()),
+                    object.child("Size").isPresent()
+                            || object.child("LastModifiedTime").isPresent());
+        }
+
+        Xml toXml(String name) {
+            return Xml.of(name).with("Key", key).with("VersionId", versionId.orElse(null));
+        }
+    }
+
+    private ObjectDeletes() {}
+
+    static void deleteOne(Call call) {
+        Target target = Target.of(call.request());
+        call.then(delete(call, target), marker -> {
+            Reply reply = Replies.noContent();
+            marker.ifPresent(id -> reply.headers().set(ObjectName.DELETE_MARKER, "true"));
+            marker.or(target::versionId).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
+            call.answer(reply);
+        });
+    }
+
+    static void deleteMany(Call call) {
+        call.xml("Delete", document -> {
+            List<Target> targets =
+                    document.children("Object").stream().map(Target::of).toList();
+            if (targets.isEmpty() || targets.size() > MAX_KEYS) {
+                throw S3Error.MALFORMED_XML.because(
+                        "Delete needs 1 to " + MAX_KEYS + " objects, not " + targets.size());
+            }
+            boolean quiet = document.text("Quiet")
+                    .map(String::strip)
+                    .filter("true"::equalsIgnoreCase)
+                    .isPresent();
+            call.answerWhenDone(call.join(targets.size() * BYTES_PER_KEY, () -> deleteAll(call, targets))
+                    .thenApply(results -> Replies.xml(Xml.of(
+                            "DeleteResult",
+                            results.stream()
+                                    .filter(result -> !quiet || result.name().equals("Error"))
+                                    .toList()))));
+        });
+    }
+
+    /** Each delete begins when the one {@link #PARALLEL} places before it has ended. */
+    private static CompletableFuture<List<Xml>> deleteAll(Call call, List<Target> targets) {
+        List<CompletableFuture<Xml>> results = new ArrayList<>();
+        for (Target target : targets) {
+            CompletableFuture<?> turn =
+                    results.size() < PARALLEL ? completedFuture(target) : results.get(results.size() - PARALLEL);
+            results.add(turn.thenCompose(ended -> {
+                        call.permissions().checkDelete(target.key, target.versionId);
+                        return delete(call, target);
+                    })
+                    .thenApply(marker -> target.toXml("Deleted")
+                            .with("DeleteMarker", marker.isPresent() ? "true" : null)
+                            .with("DeleteMarkerVersionId", marker.orElse(null)))
+                    .exceptionally(failure -> error(target, call.explain(failure))));
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static Xml error(Target target, S3Exception error) {
+        return target.toXml("Error").with("Code", error.error().code()).with("Message", error.getMessage());
+    }
+
+    /** Completes with the id of the delete marker that was added or removed, if any. */
+    private static CompletableFuture<Optional<String>> delete(Call call, Target target) {
+        if (target.comparesMore || (target.etag.isPresent() && target.versionId.isPresent())) {
+            throw S3Error.NOT_IMPLEMENTED.because("a delete can only compare the ETag of the current version");
+        }
+        CompletableFuture<Optional<String>> deleted = target.versionId.isPresent()
+                ? deleteVersion(call, target.key, BucketVersioning.parseId(target.versionId.get()))
+                : deleteCurrent(call, target);
+        return deleted.exceptionallyCompose(Failures.as(
+                NotFoundException.class,
+                target.etag.isPresent() ? S3Error.NO_SUCH_KEY : S3Error.NO_SUCH_BUCKET,
+                "there is nothing to delete"));
+    }
+
+    private static CompletableFuture<Optional<String>> deleteCurrent(Call call, Target target) {
+        DeleteOptions any = DeleteOptions.defaults();
+        DeleteOptions options = target.etag
+                .map(ETag::toTag)
+                .map(tag -> tag.equals("*") ? any.withIfPresent() : any.withIfTag(tag))
+                .orElse(any);
+        return switch (call.bucketInfo().settings().versioning()) {
+            case OFF -> deleteCurrent(call, target.key, options, Optional.empty());
+            case SUSPENDED -> deleteCurrent(call, target.key, options, Optional.of(BucketVersioning.NULL_ID));
+            case ON -> {
+                VersionId id = newMarkerId(call.context().random);
+                yield deleteCurrent(call, target.key, options.withVersion(id), Optional.of(id.toString()));
+            }
+        };
+    }
+
+    private static CompletableFuture<Optional<String>> deleteCurrent(
+            Call call, String key, DeleteOptions options, Optional<String> marker) {
+        return call.delete(options, attempt -> call.bucket().deleteAsync(key, attempt))
+                .thenApply(existed -> marker);
+    }
+
+    /** The answer names the marker, and a delete does not return it. The id holds no time, because only the store knows the cluster's. */
+    private static VersionId newMarkerId(RandomGenerator random) {
+        byte[] seed = new byte[16];
+        random.nextBytes(seed);
+        return new VersionId(UUID.nameUUIDFromBytes(seed));
+    }
+
+    private static CompletableFuture<Optional<String>> deleteVersion(Call call, String key, VersionId version) {
+        DeleteOptions plain = DeleteOptions.defaults();
+        DeleteOptions options = call.permissions().bypassesGovernance(key) ? plain.withHoldOverridden() : plain;
+        return call.delete(options, attempt -> call.bucket().versions().deleteAsync(key, version, attempt))
+                .thenApply(removed ->
+                        removed.filter(FileVersion::marker).map(marker -> BucketVersioning.idOf(marker.file())));
+    }
+}

@@ -1,0 +1,90 @@
+package io.keplerfs.s3;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.web.HttpDate;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Names an object, or one version of it, and finds it for a caller.
+ *
+ * @param versionId as the client has sent it. Empty for the current version
+ */
+record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional<String> versionId) {
+    static final String DELETE_MARKER = "x-amz-delete-marker";
+
+    /** The object of a request. */
+    static ObjectName of(Call call) {
+        return new ObjectName(
+                call.context().cluster,
+                call.bucketInfo(),
+                call.request().key(),
+                call.request().parameter("versionId"));
+    }
+
+    /** Reads the register once, and checks that the caller may have the object. Only a missing one costs a second read. */
+    CompletableFuture<FileSnapshot> open(Permissions permissions) {
+        Optional<VersionId> version = versionId.map(BucketVersioning::parseId);
+        Bucket files = cluster.bucket(bucket.name());
+        return version.map(id -> files.versions().snapshotAsync(key, id, GetOptions.defaults()))
+                .orElseGet(() -> files.snapshotAsync(key, GetOptions.defaults()))
+                .exceptionallyCompose(Failures.on(NotFoundException.class, missing -> {
+                    permissions.checkMayKnowMissing();
+                    return marker(files, version)
+                            .thenCompose(marker ->
+                                    failedFuture(marker.map(this::deleted).orElseGet(this::missing)));
+                }))
+                .thenApply(object -> {
+                    permissions.checkObject(object.info().notes());
+                    return object;
+                });
+    }
+
+    private CompletableFuture<Optional<FileInfo>> marker(Bucket files, Optional<VersionId> version) {
+        return !hasVersions()
+                ? completedFuture(Optional.empty())
+                : files.versions()
+                        .findAsync(key, version)
+                        .thenApply(found -> found.filter(FileVersion::marker).map(FileVersion::file));
+    }
+
+    private S3Exception missing() {
+        return versionId.isPresent()
+                ? S3Error.NO_SUCH_VERSION.because("the object has no version " + versionId.get())
+                : S3Error.NO_SUCH_KEY
+                        .because("The specified key does not exist.")
+                        .withHeader(DELETE_MARKER, "false");
+    }
+
+    private S3Exception deleted(FileInfo marker) {
+        S3Exception error = versionId.isPresent()
+                ? S3Error.METHOD_NOT_ALLOWED
+                        .because("this version is a delete marker")
+                        .withHeader("Allow", "DELETE")
+                        .withHeader("Last-Modified", HttpDate.format(marker.modifiedAt()))
+                : missing();
+        return error.withHeader(DELETE_MARKER, "true")
+                .withHeader(BucketVersioning.ID_HEADER, BucketVersioning.idOf(marker));
+    }
+
+    /** The id of a version as a read answers it. Empty in a bucket that has never kept versions. */
+    Optional<String> idOf(FileInfo version) {
+        return hasVersions() ? Optional.of(BucketVersioning.idOf(version)) : Optional.empty();
+    }
+
+    private boolean hasVersions() {
+        return bucket.settings().versioning() != BucketSettings.Versioning.OFF;
+    }
+}

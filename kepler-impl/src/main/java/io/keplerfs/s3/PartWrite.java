@@ -1,0 +1,117 @@
+package io.keplerfs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartInfo;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.web.ByteRange;
+import io.keplerfs.web.Reply;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Serves one UploadPart or UploadPartCopy. */
+final class PartWrite {
+    private static final long MAX_PART_BYTES = 5L << 30;
+    private static final int ETAG_DIGITS = 32;
+
+    private final Call call;
+    private final MultipartUpload upload;
+    private final int number;
+    private final Encryption encryption;
+
+    private PartWrite(Call call, MultipartUpload upload, int number) {
+        this.call = call;
+        this.upload = upload;
+        this.number = number;
+        this.encryption = upload.encryption(call);
+    }
+
+    static void put(Call call) {
+        int number = PartNumber.of(call.request());
+        call.body().limitSize(0, MAX_PART_BYTES);
+        call.then(MultipartUpload.findUnfinished(call), upload -> new PartWrite(call, upload, number).put());
+    }
+
+    static void copy(Call call) {
+        int number = PartNumber.of(call.request());
+        call.then(MultipartUpload.findUnfinished(call), upload -> {
+            PartWrite write = new PartWrite(call, upload, number);
+            call.then(CopySource.open(call), write::copy);
+        });
+    }
+
+    private void put() {
+        VerifiedBody body = call.body();
+        upload.algorithm().ifPresent(body::useAlgorithm);
+        call.then(store(call.stream(), () -> ContentHashes.of(body)), part -> {
+            Reply reply = Replies.ok();
+            reply.headers().set("ETag", ETag.quoted(PartTag.of(part).etag()));
+            body.checksum()
+                    .ifPresent(
+                            checksum -> reply.headers().set(checksum.algorithm().header(), checksum.value()));
+            encryption.describe(reply.headers());
+            call.answer(reply);
+        });
+    }
+
+    /** SDKs send a checksum with every part. It is kept only if the upload has asked for one. */
+    private CompletableFuture<PartInfo> store(InputStream content, Supplier<ContentHashes> hashes) {
+        String salt = call.context().encryptionKeys.newSalt(encryption);
+        return upload.handle()
+                .putAsync(
+                        number,
+                        encryption.encrypt(content, salt),
+                        PutOptions.defaults().withNotesAtEnd(() -> {
+                            ContentHashes hashed = hashes.get();
+                            Optional<Checksum> kept = upload.algorithm().flatMap(asked -> hashed.checksum());
+                            return new PartTag(
+                                            encryption.etag(hashed.md5()),
+                                            salt,
+                                            kept.map(checksum -> encryption.conceal(checksum, salt)))
+                                    .toNotes();
+                        }));
+    }
+
+    private void copy(CopySource source) {
+        ByteRange range = source.range(call.request());
+        if (range.length() > MAX_PART_BYTES) {
+            throw S3Error.ENTITY_TOO_LARGE.because("a part may have at most " + MAX_PART_BYTES + " bytes");
+        }
+        boolean shares = encryption instanceof Encryption.None
+                && source.encryption() instanceof Encryption.None
+                && upload.algorithm().isEmpty();
+        call.answerWhenDone(call.join(
+                        0,
+                        () -> shares
+                                ? join(Piece.of(source.info()).withRange(range.first(), range.length()))
+                                : source.read(range, upload.algorithm(), content -> store(content, content::finish)))
+                .exceptionallyCompose(Failures.on(
+                        NotFoundException.class,
+                        gone -> MultipartUpload.findUnfinished(call).thenCompose(open -> CopySource.replaced(gone))))
+                .thenApply(part -> source.describe(replyToCopy(part))));
+    }
+
+    /** Nobody reads these bytes, so their ETag is a hash of their version and range. */
+    private CompletableFuture<PartInfo> join(Piece piece) {
+        String etag =
+                Hashing.sha256().hashString(piece.toString(), UTF_8).toString().substring(0, ETAG_DIGITS);
+        Notes notes = new PartTag(etag, "", Optional.empty()).toNotes();
+        return upload.handle().joinAsync(number, piece, PutOptions.defaults().withNotes(notes));
+    }
+
+    private Reply replyToCopy(PartInfo part) {
+        PartTag tag = PartTag.of(part);
+        Reply reply = Replies.xml(Xml.of("CopyPartResult")
+                .with("LastModified", part.modifiedAt())
+                .with("ETag", ETag.quoted(tag.etag()))
+                .with(tag.checksum(encryption).map(Checksum::toXml).orElse(null)));
+        encryption.describe(reply.headers());
+        return reply;
+    }
+}

@@ -1,0 +1,46 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.web.Reply;
+import java.util.List;
+import java.util.Optional;
+
+/** What all writes of objects have in common: their conditions and the headers of their answers. */
+final class Writes {
+    private Writes() {}
+
+    /** The store checks If-Match and If-None-Match in the step that commits. */
+    static PutOptions conditions(S3Request request) {
+        Optional<String> match = tagIn(request, "If-Match");
+        Optional<String> noneMatch = tagIn(request, "If-None-Match");
+        PutOptions none = PutOptions.defaults();
+        if (match.isPresent() && noneMatch.isPresent()) {
+            throw S3Error.NOT_IMPLEMENTED.because("a write may have If-Match or If-None-Match, but not both");
+        }
+        return match.map(tag -> tag.equals("*") ? none.withIfPresent() : none.withIfTag(tag))
+                .or(() -> noneMatch.map(tag -> tag.equals("*") ? none.withIfAbsent() : none.withIfNotTag(tag)))
+                .orElse(none);
+    }
+
+    private static Optional<String> tagIn(S3Request request, String header) {
+        List<String> values = request.headers().getAll(header);
+        if (values.size() > 1 || values.stream().anyMatch(value -> value.contains(","))) {
+            throw S3Error.NOT_IMPLEMENTED.because("a write may name only one ETag in " + header);
+        }
+        return values.stream().findFirst().map(ETag::toTag);
+    }
+
+    static S3Exception nothingToMatch() {
+        return S3Error.NO_SUCH_KEY.because("If-Match needs an object, but the key does not exist");
+    }
+
+    /** Adds the headers that every write of an object answers. */
+    static Reply describe(Call call, FileInfo written, Encryption encryption, Reply reply) {
+        if (written.versioned()) {
+            reply.headers().set(BucketVersioning.ID_HEADER, BucketVersioning.idOf(written));
+        }
+        encryption.describe(reply.headers());
+        return reply;
+    }
+}
