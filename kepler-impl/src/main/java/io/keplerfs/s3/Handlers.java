@@ -43,6 +43,7 @@ final class Handlers {
             case DELETE_BUCKET_ENCRYPTION -> BucketDocument.ENCRYPTION.delete(call);
 
             // Forms
+            case POST_OBJECT -> FormUpload.serve(call);
 
             // Access
             case GET_BUCKET_ACL -> Acls.getOfBucket(call);

@@ -86,6 +86,11 @@ record S3Client(URI endpoint, String keyId, String secret) {
         return request("DELETE", target);
     }
 
+    /** For a key that may hold a question mark. */
+    Request object(String method, String bucket, String key) {
+        return new Request(this, method, bucket + "/" + key);
+    }
+
     Request request(String method, String target) {
         int mark = target.indexOf('?');
         Request request = new Request(this, method, mark < 0 ? target : target.substring(0, mark));
