@@ -65,16 +65,18 @@ enum BucketDocument {
     }
 
     void get(Call call) {
-        BucketSettings settings = call.bucketInfo().settings();
+        call.answer(reply(call.bucketInfo().settings()));
+    }
+
+    Reply reply(BucketSettings settings) {
         String text = text(settings)
                 .orElseThrow(() -> missing.because("the bucket has no " + (root.isEmpty() ? "policy" : root)));
         if (root.isEmpty()) {
             Reply reply = Replies.ok().withBody(text.getBytes(UTF_8));
             reply.headers().set("Content-Type", "application/json");
-            call.answer(reply);
-        } else {
-            call.answer(xml(settings).orElseThrow());
+            return reply;
         }
+        return Replies.xml(xml(settings).orElseThrow());
     }
 
     /** @param check refuses a bad document, or returns the one to keep */

@@ -40,4 +40,9 @@ record DefaultRetention(Hold.Mode mode, Period period) {
     Retention from(Instant written) {
         return new Retention(mode, written.atOffset(ZoneOffset.UTC).plus(period).toInstant());
     }
+
+    Xml toRule() {
+        Xml length = period.getYears() > 0 ? Xml.leaf("Years", period.getYears()) : Xml.leaf("Days", period.getDays());
+        return Xml.of("Rule", Xml.of("DefaultRetention", Xml.leaf("Mode", mode), length));
+    }
 }

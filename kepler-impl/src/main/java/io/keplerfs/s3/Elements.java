@@ -10,8 +10,11 @@ import java.util.Optional;
 final class Elements {
     private Elements() {}
 
-    /** Returns the element, unless it has a child with another name. */
+    /** Returns the element, unless it has other children than these. Without names, it has only text. */
     static Xml only(Xml element, String... names) {
+        if (names.length > 0 && !element.text().isBlank()) {
+            throw S3Error.MALFORMED_XML.because(element.name() + " has elements, not text");
+        }
         for (Xml child : element.children()) {
             if (!List.of(names).contains(child.name())) {
                 throw S3Error.MALFORMED_XML.because(element.name() + " cannot have the element " + child.name());

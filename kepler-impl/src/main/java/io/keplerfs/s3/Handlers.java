@@ -66,6 +66,21 @@ final class Handlers {
             case PREFLIGHT -> Cors.preflight(call);
 
             // Tags, locks and lifecycle
+            case GET_BUCKET_TAGGING -> BucketDocument.TAGGING.get(call);
+            case PUT_BUCKET_TAGGING -> Tagging.putOfBucket(call);
+            case DELETE_BUCKET_TAGGING -> BucketDocument.TAGGING.delete(call);
+            case GET_OBJECT_TAGGING -> Tagging.get(call);
+            case PUT_OBJECT_TAGGING -> Tagging.put(call);
+            case DELETE_OBJECT_TAGGING -> Tagging.delete(call);
+            case GET_OBJECT_LOCK_CONFIGURATION -> ObjectLock.getConfiguration(call);
+            case PUT_OBJECT_LOCK_CONFIGURATION -> ObjectLock.putConfiguration(call);
+            case GET_OBJECT_RETENTION -> ObjectLock.getRetention(call);
+            case PUT_OBJECT_RETENTION -> ObjectLock.putRetention(call);
+            case GET_OBJECT_LEGAL_HOLD -> ObjectLock.getLegalHold(call);
+            case PUT_OBJECT_LEGAL_HOLD -> ObjectLock.putLegalHold(call);
+            case GET_BUCKET_LIFECYCLE -> BucketLifecycle.get(call);
+            case PUT_BUCKET_LIFECYCLE -> BucketLifecycle.put(call);
+            case DELETE_BUCKET_LIFECYCLE -> BucketDocument.LIFECYCLE.delete(call);
 
             // What KeplerFS does not have
             case GET_BUCKET_ACCELERATE -> call.answer(Xml.of("AccelerateConfiguration"));

@@ -1,5 +1,6 @@
 package io.keplerfs.s3;
 
+import com.google.common.collect.ObjectArrays;
 import io.keplerfs.FileInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,16 +15,19 @@ import java.util.stream.LongStream;
  * @param smallerThan in bytes
  */
 record LifecycleFilter(List<String> prefixes, List<Map.Entry<String, String>> tags, long largerThan, long smallerThan) {
+    private static final String[] PARTS = {"Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"};
+
     /** Reads the Filter of a rule, and the Prefix that older clients put beside it. */
     static LifecycleFilter of(Xml rule) {
         List<Xml> parts = new ArrayList<>(rule.children("Prefix"));
         for (Xml filter : rule.children("Filter")) {
-            for (Xml part : Elements.only(filter, "And", "Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan")
-                    .children()) {
-                parts.addAll(part.name().equals("And") ? part.children() : List.of(part));
+            for (Xml part :
+                    Elements.only(filter, ObjectArrays.concat("And", PARTS)).children()) {
+                parts.addAll(
+                        part.name().equals("And") ? Elements.only(part, PARTS).children() : List.of(part));
             }
         }
-        Xml all = Elements.only(Xml.of("And", parts), "Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan");
+        Xml all = Xml.of("And", parts);
         LifecycleFilter filter = new LifecycleFilter(
                 all.children("Prefix").stream()
                         .map(prefix -> Elements.only(prefix).text())

@@ -73,6 +73,10 @@ record LifecycleRule(
                 action(rule, ABORT, "DaysAfterInitiation").map(action -> days(action.required("DaysAfterInitiation"))));
     }
 
+    boolean removesVersions() {
+        return days.isPresent() || date.isPresent() || removesLoneMarkers || noncurrentDays.isPresent();
+    }
+
     private static void refuseTransitions(Xml rule) {
         for (Xml child : rule.children()) {
             if (child.name().endsWith("Transition")) {

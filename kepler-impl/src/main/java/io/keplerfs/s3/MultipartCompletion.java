@@ -66,7 +66,7 @@ final class MultipartCompletion {
     private CompletableFuture<FileInfo> write(ChosenParts chosen, List<PartInfo> parts) {
         checkSize(parts.stream().mapToLong(PartInfo::sizeBytes).sum());
         Notes notes = encryption
-                .addChecksumTo(upload.notesOfObject(), checksumOf(parts))
+                .addChecksumTo(ObjectLock.withDefault(upload.notesOfObject(), call), checksumOf(parts))
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
         return call.write(

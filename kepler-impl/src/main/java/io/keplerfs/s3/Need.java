@@ -33,6 +33,8 @@ enum Need {
 
     TO_READ_NOTES(Subject.EITHER, null, READ),
     TO_WRITE_NOTES(Subject.EITHER, null, READ, WRITE),
+    /** Not for the owner of the object, who could fill a foreign bucket with what nobody can remove. */
+    TO_RETAIN(Subject.BUCKET, null, WRITE),
     /** Whoever may place a legal hold may also lift it. */
     TO_HOLD(Subject.BUCKET, null, READ, WRITE, BUCKETS);
 
@@ -75,7 +77,8 @@ enum Need {
             case GET_OBJECT_ACL -> TO_READ_OBJECT_ACL;
             case PUT_OBJECT_ACL -> TO_WRITE_OBJECT_ACL;
             case GET_OBJECT_TAGGING, GET_OBJECT_RETENTION, GET_OBJECT_LEGAL_HOLD -> TO_READ_NOTES;
-            case PUT_OBJECT_TAGGING, DELETE_OBJECT_TAGGING, PUT_OBJECT_RETENTION -> TO_WRITE_NOTES;
+            case PUT_OBJECT_TAGGING, DELETE_OBJECT_TAGGING -> TO_WRITE_NOTES;
+            case PUT_OBJECT_RETENTION -> TO_RETAIN;
             case PUT_OBJECT_LEGAL_HOLD -> TO_HOLD;
             default -> operation.method().equals("GET") ? TO_READ_SETTING : TO_MANAGE;
         };
@@ -87,7 +90,7 @@ enum Need {
 
     /** Whether the decision needs the notes of the object. */
     boolean isAboutObject() {
-        return subject != Subject.BUCKET || this == TO_HOLD;
+        return subject != Subject.BUCKET || this == TO_RETAIN || this == TO_HOLD;
     }
 
     /** The grant that suffices. Empty if none does. */

@@ -24,6 +24,7 @@ record NewObject(String contentType, Map<String, String> metadata, Notes notes, 
                 call.context().users());
         notes = ObjectHeaders.addTo(notes, request);
         notes = Tags.of(request).replaceIn(notes);
+        notes = ObjectLock.addTo(notes, call);
         return new NewObject(
                 ObjectHeaders.contentType(request),
                 ObjectHeaders.metadata(request),

@@ -12,10 +12,16 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Versions;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.HttpDate;
+import io.keplerfs.web.Reply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Names an object, or one version of it, and finds it for a caller.
@@ -24,6 +30,9 @@ import java.util.concurrent.CompletableFuture;
  */
 record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional<String> versionId) {
     static final String DELETE_MARKER = "x-amz-delete-marker";
+
+    /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
+    private static final int MAX_ATTEMPTS = 100;
 
     /** The object of a request. */
     static ObjectName of(Call call) {
@@ -50,6 +59,31 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
                     permissions.checkObject(object.info().notes());
                     return object;
                 });
+    }
+
+    /** Changes the notes of the object. If another writer comes in between, the permission is checked again. */
+    CompletableFuture<FileInfo> annotate(Permissions permissions, UnaryOperator<Notes> change) {
+        return annotate(permissions, false, change);
+    }
+
+    CompletableFuture<FileInfo> annotate(Permissions permissions, boolean overridesHold, UnaryOperator<Notes> change) {
+        Versions versions = cluster.bucket(bucket.name()).versions();
+        return repeat(
+                1,
+                () -> open(permissions)
+                        .thenApply(FileSnapshot::info)
+                        .thenCompose(
+                                seen -> versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)));
+    }
+
+    private static CompletableFuture<FileInfo> repeat(int number, Supplier<CompletableFuture<FileInfo>> attempt) {
+        return attempt.get()
+                .exceptionallyCompose(Failures.on(
+                        PreconditionFailedException.class,
+                        lost -> number < MAX_ATTEMPTS
+                                ? repeat(number + 1, attempt)
+                                : failedFuture(new S3Exception(
+                                        S3Error.SLOW_DOWN, "too many others change this object now", lost))));
     }
 
     private CompletableFuture<Optional<FileInfo>> marker(Bucket files, Optional<VersionId> version) {
@@ -82,6 +116,12 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
     /** The id of a version as a read answers it. Empty in a bucket that has never kept versions. */
     Optional<String> idOf(FileInfo version) {
         return hasVersions() ? Optional.of(BucketVersioning.idOf(version)) : Optional.empty();
+    }
+
+    /** Adds that id to an answer. */
+    Reply identify(FileInfo version, Reply reply) {
+        idOf(version).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
+        return reply;
     }
 
     private boolean hasVersions() {

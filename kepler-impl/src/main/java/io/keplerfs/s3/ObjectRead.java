@@ -124,8 +124,7 @@ final class ObjectRead {
     private Reply identified(HttpResponseStatus status) {
         Reply reply = Reply.empty(status);
         reply.headers().set("ETag", ETag.quoted(object)).set("Last-Modified", HttpDate.format(object.modifiedAt()));
-        name.idOf(object).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
-        return reply;
+        return name.identify(object, reply);
     }
 
     private Reply head(Selection selected, Encryption encryption) {
@@ -133,6 +132,9 @@ final class ObjectRead {
         HttpHeaders headers = reply.headers().set("Accept-Ranges", "bytes");
         ObjectHeaders.describe(object, headers);
         encryption.describe(headers);
+        Tagging.describe(object.notes(), headers);
+        ObjectLock.describe(call, object.notes(), headers);
+        BucketLifecycle.describe(call, object, headers);
         overrides().forEach(headers::set);
         if (selected.partial) {
             headers.set("Content-Range", selected.range.contentRange(object.sizeBytes()));

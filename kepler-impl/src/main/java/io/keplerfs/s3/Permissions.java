@@ -81,9 +81,19 @@ final class Permissions {
         require(key, facts.withObject(object));
     }
 
+    /** As {@link #checkObject}, for a part of an answer that can be left out. */
+    boolean allowsObject(Notes object) {
+        return allows(need(facts), facts.action(), key, facts.withObject(object));
+    }
+
     /** For PutObjectTagging, whose new tags are in its body. */
-    void checkTagging(Notes object, Tags newTags) {
-        require(key, facts.withObject(object).withNewTags(newTags));
+    Permissions withNewTags(Tags tags) {
+        return new Permissions(requester, bucket, key, facts.withNewTags(tags));
+    }
+
+    /** For a header that does or tells the same as this other operation. */
+    Permissions as(Operation other) {
+        return new Permissions(facts.request(), other, requester, bucket, facts.now());
     }
 
     /** Only a caller that may list a key learns that it is missing, lacks a version, or has a delete marker. */

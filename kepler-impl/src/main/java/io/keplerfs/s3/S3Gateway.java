@@ -16,6 +16,7 @@ import java.util.random.RandomGenerator;
 /** Serves the S3 API of docs/s3.md for one cluster, on a port of a {@link WebServer}. */
 public final class S3Gateway implements WebService {
     private final S3Context context;
+    private final LifecycleRounds lifecycle;
 
     /**
      * @param random unpredictable and thread-safe
@@ -29,11 +30,23 @@ public final class S3Gateway implements WebService {
             RandomGenerator random,
             boolean auditsWrites) {
         this.context = new S3Context(server, options, cluster, authenticator, random, auditsWrites);
+        this.lifecycle = new LifecycleRounds(
+                cluster,
+                server.options().wallClock(),
+                options.lifecycleDay(),
+                server.options().threads());
     }
 
     /** Returns the port when it is bound. */
     public int listen() throws IOException {
-        return context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
+        int port = context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
+        lifecycle.start();
+        return port;
+    }
+
+    @Override
+    public void stop() {
+        lifecycle.close();
     }
 
     @Override

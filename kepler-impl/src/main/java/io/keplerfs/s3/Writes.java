@@ -41,6 +41,7 @@ final class Writes {
             reply.headers().set(BucketVersioning.ID_HEADER, BucketVersioning.idOf(written));
         }
         encryption.describe(reply.headers());
+        BucketLifecycle.describe(call, written, reply.headers());
         return reply;
     }
 }

@@ -1,0 +1,49 @@
+package io.keplerfs.s3;
+
+import io.keplerfs.Notes;
+import io.netty.handler.codec.http.HttpHeaders;
+
+/** Serves the {@link Tags} of objects and buckets. */
+final class Tagging {
+    private Tagging() {}
+
+    static void putOfBucket(Call call) {
+        BucketDocument.TAGGING.put(
+                call, document -> Tags.of(document, Tags.MAX_OF_BUCKET).toXml());
+    }
+
+    static void get(Call call) {
+        ObjectName name = ObjectName.of(call);
+        call.then(
+                name.open(call.permissions()),
+                object -> call.answer(name.identify(
+                        object.info(),
+                        Replies.xml(Tags.of(object.info().notes()).toXml()))));
+    }
+
+    /** Reads the body first, because a policy may ask about the new tags. */
+    static void put(Call call) {
+        call.xml("Tagging", document -> {
+            Tags tags = Tags.of(document, Tags.MAX_OF_OBJECT);
+            ObjectName name = ObjectName.of(call);
+            call.then(
+                    name.annotate(call.permissions().withNewTags(tags), tags::replaceIn),
+                    object -> call.answer(name.identify(object, Replies.ok())));
+        });
+    }
+
+    static void delete(Call call) {
+        ObjectName name = ObjectName.of(call);
+        call.then(
+                name.annotate(call.permissions(), ObjectNote.TAGS::remove),
+                object -> call.answer(name.identify(object, Replies.noContent())));
+    }
+
+    /** Adds the header of a read. */
+    static void describe(Notes object, HttpHeaders answer) {
+        int count = Tags.of(object).values().size();
+        if (count > 0) {
+            answer.set("x-amz-tagging-count", count);
+        }
+    }
+}
