@@ -11,6 +11,7 @@ import io.keplerfs.web.BodyParts;
 import io.keplerfs.web.BodyPipe;
 import io.keplerfs.web.ByteRange;
 import io.keplerfs.web.CollectedBody;
+import io.keplerfs.web.ConnectionBudget;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.WebExchange.Step;
@@ -147,6 +148,15 @@ final class Call {
         VerifiedBody verified = body();
         verified.limitSize(0, operation.body().maxBytes());
         return verified.stream(rawStream());
+    }
+
+    /** Reserves memory until the request has ended, or refuses the request. */
+    void reserve(long bytes) {
+        try {
+            exchange.reserve(bytes, ConnectionBudget.Need.REQUEST);
+        } catch (RefusedRequestException refused) {
+            throw Failures.explain(refused.problem());
+        }
     }
 
     /** The body as it comes, for a reader that decodes and verifies it itself. */

@@ -24,6 +24,9 @@ final class FormReader {
     /** As at AWS. Strangers can send this much before anybody knows who they are. */
     private static final int MAX_BYTES_BEFORE_FILE = 20 * 1024;
 
+    /** Many short fields cost more memory than their bytes. */
+    static final int MOST_HELD_BYTES = 4 * MAX_BYTES_BEFORE_FILE;
+
     private static final String LINE_END = "\r\n";
     private static final Pattern BOUNDARY = Pattern.compile(
             "(?i)multipart/form-data *;(?:.*; *| *)boundary=(?:\"([ !#-~]{1,70})\"|([!#-:<-~]{1,70}))(?: *;.*)?");

@@ -21,6 +21,7 @@ record FormUpload(Call posted, FormReader reader, PostForm form) {
 
     static void serve(Call call) {
         FormReader reader = new FormReader(FormReader.boundaryOf(call.request()), call.rawStream());
+        call.reserve(FormReader.MOST_HELD_BYTES);
         call.then(reader.fields(), form -> new FormUpload(call, reader, form).authenticate());
     }
 

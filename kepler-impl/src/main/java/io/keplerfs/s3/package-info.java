@@ -3,6 +3,9 @@
  *
  * <pre>
  * request:   S3Request (what the client sent) → Operation (what it asks for)
+ * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
+ * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
+ * form:      FormUpload → FormReader → PostForm → PostPolicy
  * documents: Xml
  * error:     S3Exception → S3Error
  * </pre>
