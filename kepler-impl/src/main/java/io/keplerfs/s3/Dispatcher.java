@@ -1,7 +1,9 @@
 package io.keplerfs.s3;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.web.DiscardedBody;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>The handler checks the rest. Only when it asks for the body does the client get {@code 100 Continue}.
  */
 record Dispatcher(S3Context context, S3Exchange exchange) {
+    /** An unknown name costs a read from other nodes, which goes on when the client has left. So strangers get only so many at once. */
+    static final int MOST_ANONYMOUS_LOOKUPS = 128;
+
     void begin() {
         S3Request request = S3Request.parse(
                 exchange.request(),
@@ -32,12 +37,10 @@ record Dispatcher(S3Context context, S3Exchange exchange) {
             return;
         }
         // A page can read why its signature was refused only if that answer has the CORS headers of the bucket.
-        exchange.then(
-                context.findBucket(request.bucket()).handle((bucket, missing) -> Optional.ofNullable(bucket)),
-                found -> {
-                    found.ifPresent(bucket -> exchange.corsHeaders = Cors.headers(request, bucket));
-                    route(request);
-                });
+        exchange.then(findBucket(request).handle((bucket, missing) -> Optional.ofNullable(bucket)), found -> {
+            found.ifPresent(bucket -> exchange.corsHeaders = Cors.headers(request, bucket));
+            route(request);
+        });
     }
 
     private void route(S3Request request) {
@@ -61,12 +64,23 @@ record Dispatcher(S3Context context, S3Exchange exchange) {
             admit(new Call(context, exchange, request, operation, requester, null));
             return;
         }
-        exchange.then(context.findBucket(request.bucket()), bucket -> {
+        exchange.then(findBucket(request), bucket -> {
             exchange.corsHeaders = Cors.headers(request, bucket);
             Call call = new Call(context, exchange, request, operation, requester, bucket);
             call.permissions().check();
             admit(call);
         });
+    }
+
+    private CompletableFuture<BucketInfo> findBucket(S3Request request) {
+        if (!exchange.requester.isAnonymous()) {
+            return context.findBucket(request.bucket());
+        }
+        if (!context.anonymousLookups.tryAcquire()) {
+            return failedFuture(S3Error.SLOW_DOWN.because("too many anonymous requests wait for their buckets"));
+        }
+        return context.findBucket(request.bucket())
+                .whenComplete((bucket, failure) -> context.anonymousLookups.release());
     }
 
     private void admit(Call call) {

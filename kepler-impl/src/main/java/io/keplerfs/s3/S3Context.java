@@ -14,6 +14,7 @@ import io.keplerfs.web.WebExchange;
 import io.keplerfs.web.WebServer;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
@@ -27,6 +28,7 @@ final class S3Context {
 
     final EncryptionKeys encryptionKeys;
     final RequestLog log;
+    final Semaphore anonymousLookups = new Semaphore(Dispatcher.MOST_ANONYMOUS_LOOKUPS);
     private final KeyCache keys;
 
     /** Starts anywhere, so that the ids of nodes and of their runs differ. */

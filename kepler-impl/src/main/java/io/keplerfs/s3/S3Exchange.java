@@ -68,7 +68,7 @@ final class S3Exchange extends WebExchange {
         S3Request request = parsed;
         if (request != null && unwrap(failure) instanceof NotFoundException) {
             // The store does not say whether the bucket was deleted meanwhile.
-            then(context.findBucket(request.bucket()), bucket -> fail(Failures.missing(request)));
+            then(context.findBucket(request.bucket()), bucket -> answerAfterBody(replyTo(failure)));
         } else {
             answerAfterBody(replyTo(failure));
         }
@@ -79,6 +79,10 @@ final class S3Exchange extends WebExchange {
     }
 
     S3Exception explain(Throwable failure) {
+        S3Request request = parsed;
+        if (request != null && unwrap(failure) instanceof NotFoundException) {
+            return Failures.missing(request);
+        }
         return Failures.explain(failure).orElseGet(() -> internal(failure));
     }
 

@@ -164,6 +164,8 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
             requireDifferent(NodeVariable.HTTP_PORT, NodeVariable.GOSSIP_PORT);
             requireDifferent(NodeVariable.HTTP_PORT, NodeVariable.TRANSFER_PORT);
             requireDifferent(NodeVariable.GOSSIP_PORT, NodeVariable.TRANSFER_PORT);
+            List.of(NodeVariable.HTTP_PORT, NodeVariable.GOSSIP_PORT, NodeVariable.TRANSFER_PORT)
+                    .forEach(other -> requireDifferent(other, NodeVariable.S3_PORT));
         }
 
         private void requireDifferent(String one, String other) {

@@ -35,6 +35,7 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
     static final String INSECURE_NETWORK = "INSECURE_NETWORK";
     static final String STOP_DELAY_S = "STOP_DELAY_S";
     static final String HTTP_PORT = "HTTP_PORT";
+    static final String S3_PORT = "S3_PORT";
     static final String GOSSIP_PORT = "GOSSIP_PORT";
     static final String TRANSFER_PORT = "TRANSFER_PORT";
 
@@ -115,7 +116,7 @@ record NodeVariable(String name, String fallback, String meaning, Rule rule) {
                                 + "If the bind host is 0.0.0.0 or ::, the default is the address on the default route",
                         (value, options) -> options.advertiseHost(value)),
                 new NodeVariable(
-                        "S3_PORT",
+                        S3_PORT,
                         "0",
                         "TCP port of the S3 endpoint. 0 turns it off, and `any` takes any free port",
                         (value, options) -> options.s3(s3 -> s3.withPort(s3Port(value)))),
