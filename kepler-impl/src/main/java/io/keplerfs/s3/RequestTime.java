@@ -1,5 +1,6 @@
 package io.keplerfs.s3;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +19,7 @@ final class RequestTime {
     private RequestTime() {}
 
     /** Returns the time in the headers, if it is near the node's own. */
+    @CanIgnoreReturnValue
     static Instant ofHeaders(S3Request request, Instant now) {
         Instant signed = parse(
                 request.header("x-amz-date").or(() -> request.header("Date")).orElse(""));
