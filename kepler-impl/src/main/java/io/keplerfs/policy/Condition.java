@@ -5,7 +5,6 @@ import static com.google.common.base.Verify.verify;
 import io.keplerfs.policy.ConditionKey.Kind;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -13,10 +12,10 @@ import java.util.regex.Pattern;
 /**
  * One operator with one key and its values, such as {@code "StringLike": {"s3:prefix": ["a/*", "b/*"]}}.
  *
- * @param test takes the values that the request has for the key, and the user
+ * @param test takes the values that the request has for the key
  * @param limitsCallers whether only certain addresses or users can fulfil the condition
  */
-record Condition(ConditionKey key, BiPredicate<List<String>, Optional<String>> test, boolean limitsCallers) {
+record Condition(ConditionKey key, BiPredicate<List<String>, Evaluation> test, boolean limitsCallers) {
     private static final String FOR_ALL = "ForAllValues:";
     private static final Pattern NAME =
             Pattern.compile("(ForAllValues:|ForAnyValue:)?(.*?)(IfExists)?", Pattern.DOTALL);
@@ -35,12 +34,12 @@ record Condition(ConditionKey key, BiPredicate<List<String>, Optional<String>> t
     static Condition parse(String operator, ConditionKey key, List<String> values) {
         if (operator.equals("Null")) {
             List<Boolean> wanted = values.stream().map(Operator::truth).toList();
-            return new Condition(key, (actual, user) -> wanted.contains(actual.isEmpty()), false);
+            return new Condition(key, (actual, evaluation) -> wanted.contains(actual.isEmpty()), false);
         }
         return new Condition(key, test(operator, values), limitsCallers(operator, key, values));
     }
 
-    private static BiPredicate<List<String>, Optional<String>> test(String operator, List<String> values) {
+    private static BiPredicate<List<String>, Evaluation> test(String operator, List<String> values) {
         Matcher name = NAME.matcher(operator);
         verify(name.matches());
         boolean negated = NEGATIONS.containsKey(name.group(2));
@@ -50,9 +49,9 @@ record Condition(ConditionKey key, BiPredicate<List<String>, Optional<String>> t
         List<Operator.Comparison> comparisons = values.stream()
                 .map(value -> Operator.compare(NEGATIONS.getOrDefault(name.group(2), name.group(2)), value))
                 .toList();
-        return (actual, user) -> {
+        return (actual, evaluation) -> {
             long passed = actual.stream()
-                    .filter(value -> negated != comparisons.stream().anyMatch(one -> one.matches(value, user)))
+                    .filter(value -> negated != comparisons.stream().anyMatch(one -> one.matches(value, evaluation)))
                     .count();
             return (ifExists && actual.isEmpty()) || (forAll ? passed == actual.size() : passed > 0);
         };
@@ -67,7 +66,7 @@ record Condition(ConditionKey key, BiPredicate<List<String>, Optional<String>> t
                 && values.stream().noneMatch(value -> value.contains("${"));
     }
 
-    boolean holds(Attempt attempt) {
-        return test.test(attempt.values(key), attempt.user());
+    boolean holds(Attempt attempt, Evaluation evaluation) {
+        return test.test(attempt.values(key), evaluation);
     }
 }

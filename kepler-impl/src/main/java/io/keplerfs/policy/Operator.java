@@ -8,7 +8,6 @@ import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -21,7 +20,7 @@ final class Operator {
     /** Compares with one value of the policy. */
     @FunctionalInterface
     interface Comparison {
-        boolean matches(String actual, Optional<String> user);
+        boolean matches(String actual, Evaluation evaluation);
     }
 
     private Operator() {}
@@ -65,13 +64,18 @@ final class Operator {
         return new MalformedPolicyException("the condition operator " + name + " is not supported");
     }
 
-    private static Comparison ignoringCase(Wildcard pattern) {
-        return (actual, user) -> pattern.matches(lower(actual), user.map(Operator::lower));
+    private static Comparison ignoringCase(Wildcard withoutStars) {
+        return (actual, evaluation) -> {
+            evaluation.spend(actual.length());
+            return withoutStars.matches(
+                    lower(actual), new Evaluation(evaluation.user().map(Operator::lower)));
+        };
     }
 
     private static <T> Comparison typed(Function<String, T> parse, String value, BiPredicate<T, T> relation) {
         T wanted = parse.apply(value);
-        return (actual, user) -> {
+        return (actual, evaluation) -> {
+            evaluation.spend(actual.length());
             try {
                 return relation.test(parse.apply(actual), wanted);
             } catch (MalformedPolicyException ofAnotherType) {

@@ -37,11 +37,19 @@ public final class Policy {
         return statements.isEmpty();
     }
 
-    /** One statement that denies outweighs all that allow. */
+    /** One statement that denies outweighs all that allow. An attempt that takes too much work to judge is denied, too. */
     public Verdict judge(Attempt attempt) {
+        try {
+            return judge(attempt, new Evaluation(attempt.user()));
+        } catch (Evaluation.TooMuchWorkException undecided) {
+            return Verdict.DENY;
+        }
+    }
+
+    private Verdict judge(Attempt attempt, Evaluation evaluation) {
         Verdict verdict = Verdict.NO_OPINION;
         for (Statement statement : statements) {
-            if (statement.appliesTo(attempt)) {
+            if (statement.appliesTo(attempt, evaluation)) {
                 if (!statement.allows()) {
                     return Verdict.DENY;
                 }

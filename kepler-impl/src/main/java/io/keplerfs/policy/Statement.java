@@ -27,18 +27,18 @@ record Statement(
         }
     }
 
-    boolean appliesTo(Attempt attempt) {
+    boolean appliesTo(Attempt attempt, Evaluation evaluation) {
         Optional<String> user = attempt.user();
         String action = attempt.action().toLowerCase(Locale.ROOT);
         return users.includes(id -> id.equals(EVERYBODY) || id.equals(user.orElse(EVERYBODY)))
-                && actions.includes(pattern -> pattern.matches(action, user))
-                && resources.includes(pattern -> pattern.matches(attempt.resource(), user))
-                && conditions.stream().allMatch(condition -> holds(condition, attempt));
+                && actions.includes(pattern -> pattern.matches(action, evaluation))
+                && resources.includes(pattern -> pattern.matches(attempt.resource(), evaluation))
+                && conditions.stream().allMatch(condition -> holds(condition, attempt, evaluation));
     }
 
     /** A settled condition counts in favour of the caller. */
-    private boolean holds(Condition condition, Attempt attempt) {
-        return attempt.facts().isSettled(condition.key()) ? allows : condition.holds(attempt);
+    private boolean holds(Condition condition, Attempt attempt, Evaluation evaluation) {
+        return attempt.facts().isSettled(condition.key()) ? allows : condition.holds(attempt, evaluation);
     }
 
     boolean isPublic() {

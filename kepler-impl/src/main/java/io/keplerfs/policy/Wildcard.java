@@ -2,7 +2,6 @@ package io.keplerfs.policy;
 
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -66,29 +65,35 @@ final class Wildcard {
     }
 
     /** A pattern that names the caller matches nothing for an anonymous one. */
-    boolean matches(String text, Optional<String> user) {
+    boolean matches(String text, Evaluation evaluation) {
         if (!namesUser) {
-            return matches(symbols, text);
+            return matches(symbols, text, evaluation);
         }
-        return user.isPresent() && matches(withUser(user.get()), text);
+        return evaluation
+                .user()
+                .filter(user -> matches(withUser(user, evaluation), text, evaluation))
+                .isPresent();
     }
 
-    private int[] withUser(String user) {
-        return Arrays.stream(symbols)
+    private int[] withUser(String user, Evaluation evaluation) {
+        int[] replaced = Arrays.stream(symbols)
                 .flatMap(symbol -> symbol == USER ? user.codePoints() : IntStream.of(symbol))
                 .toArray();
+        evaluation.spend(replaced.length);
+        return replaced;
     }
 
     /**
      * After a mismatch only the last star takes one more character, because it can take whatever an earlier star could. So the
      * steps are at most the product of the two lengths. A regular expression needs exponentially many for {@code *a*a*a*b}.
      */
-    private static boolean matches(int[] pattern, String text) {
+    private static boolean matches(int[] pattern, String text, Evaluation evaluation) {
         int next = 0;
         int at = 0;
         int afterStar = -1;
         int endOfStar = 0;
         while (next < pattern.length || at < text.length()) {
+            evaluation.spend(1);
             if (next < pattern.length && pattern[next] == ANY_TEXT) {
                 afterStar = ++next;
                 endOfStar = next == pattern.length ? text.length() : at;

@@ -1,5 +1,7 @@
 package io.keplerfs.s3;
 
+import io.keplerfs.Notes;
+import java.util.function.UnaryOperator;
 
 /** Serves the ACLs of buckets and objects. */
 final class Acls {
@@ -22,5 +24,44 @@ final class Acls {
                     },
                     Replies.ok());
         });
+    }
+
+    static void getOfObject(Call call) {
+        BucketAccess access = BucketAccess.of(call.bucketInfo());
+        ObjectName name = ObjectName.of(call);
+        call.then(name.open(call.permissions()), object -> {
+            Notes notes = object.info().notes();
+            Xml acl = AclXml.of(
+                    access.ownerOf(notes), access.aclOf(notes), call.context().users());
+            call.answer(name.identify(object.info(), Replies.xml(acl)));
+        });
+    }
+
+    /** Reads the object before the body, because a canned ACL names its owner. */
+    static void putOfObject(Call call) {
+        BucketAccess access = BucketAccess.of(call.bucketInfo());
+        call.then(
+                ObjectName.of(call).open(call.permissions()),
+                object -> call.bytes(document -> {
+                    String owner = access.ownerOf(object.info().notes());
+                    Acl acl = new AclReader(
+                                    owner, access.owner(), call.context().users())
+                            .fromHeadersOr(document, call.request());
+                    access.checkNew(acl);
+                    replaceOfObject(call, owner, acl);
+                }));
+    }
+
+    private static void replaceOfObject(Call call, String owner, Acl acl) {
+        BucketAccess access = BucketAccess.of(call.bucketInfo());
+        ObjectName name = ObjectName.of(call);
+        UnaryOperator<Notes> change = notes -> {
+            if (!access.ownerOf(notes).equals(owner)) {
+                throw S3Error.OPERATION_ABORTED.because("another user has replaced the object meanwhile. Try again");
+            }
+            return AccessNotes.withAcl(notes, acl, owner);
+        };
+        call.then(
+                name.annotate(call.permissions(), change), object -> call.answer(name.identify(object, Replies.ok())));
     }
 }

@@ -59,7 +59,7 @@ final class Call {
         this.bucketInfo = bucketInfo;
     }
 
-    /** The call that a POST form turns out to be. Its permissions are not checked yet. */
+    /** The call that a POST form or the visit of a website turns out to be. Its permissions are not checked yet. */
     Call as(S3Request described, Requester signer) {
         exchange.parsed = described;
         exchange.requester = signer;

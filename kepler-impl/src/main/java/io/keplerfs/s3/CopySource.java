@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 
 /** The object that a copy reads. The caller may read it, and it meets the conditions of the request. */
 record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
-    private static final String HEADER = "x-amz-copy-source";
+    static final String HEADER = "x-amz-copy-source";
     private static final String VERSION = "?versionId=";
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d{1,18})-(\\d{1,18})");
 
@@ -32,6 +32,12 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
                     .exceptionallyCompose(
                             Failures.on(S3Exception.class, refused -> failedFuture(aboutSource(refused))));
         });
+    }
+
+    /** The source that a header names, as {@code bucket/key}. */
+    static String pathIn(String header) {
+        Name named = Name.parse(header);
+        return named.bucket + "/" + named.key;
     }
 
     private static CopySource checked(Call call, ObjectName name, FileSnapshot stored) {

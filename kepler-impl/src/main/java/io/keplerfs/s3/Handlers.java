@@ -48,6 +48,8 @@ final class Handlers {
             // Access
             case GET_BUCKET_ACL -> Acls.getOfBucket(call);
             case PUT_BUCKET_ACL -> Acls.putOfBucket(call);
+            case GET_OBJECT_ACL -> Acls.getOfObject(call);
+            case PUT_OBJECT_ACL -> Acls.putOfObject(call);
             case GET_BUCKET_POLICY -> BucketDocument.POLICY.get(call);
             case PUT_BUCKET_POLICY -> AccessSettings.putPolicy(call);
             case DELETE_BUCKET_POLICY -> BucketDocument.POLICY.delete(call);
@@ -64,6 +66,10 @@ final class Handlers {
             case PUT_BUCKET_CORS -> Cors.put(call);
             case DELETE_BUCKET_CORS -> BucketDocument.CORS.delete(call);
             case PREFLIGHT -> Cors.preflight(call);
+            case GET_BUCKET_WEBSITE -> BucketDocument.WEBSITE.get(call);
+            case PUT_BUCKET_WEBSITE -> WebsiteVisit.configure(call);
+            case DELETE_BUCKET_WEBSITE -> BucketDocument.WEBSITE.delete(call);
+            case WEBSITE -> WebsiteVisit.serve(call);
 
             // Tags, locks and lifecycle
             case GET_BUCKET_TAGGING -> BucketDocument.TAGGING.get(call);

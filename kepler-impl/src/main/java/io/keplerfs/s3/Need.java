@@ -34,15 +34,17 @@ enum Need {
     TO_READ_NOTES(Subject.EITHER, null, READ),
     TO_WRITE_NOTES(Subject.EITHER, null, READ, WRITE),
     /** Not for the owner of the object, who could fill a foreign bucket with what nobody can remove. */
-    TO_RETAIN(Subject.BUCKET, null, WRITE),
+    TO_RETAIN(Subject.BUCKET_OF_OBJECT, null, WRITE),
     /** Whoever may place a legal hold may also lift it. */
-    TO_HOLD(Subject.BUCKET, null, READ, WRITE, BUCKETS);
+    TO_HOLD(Subject.BUCKET_OF_OBJECT, null, READ, WRITE, BUCKETS);
 
     /** Whose owner and whose ACL count. */
     enum Subject {
         BUCKET,
         OBJECT,
-        EITHER
+        EITHER,
+        /** The bucket, but a policy may ask about the object. */
+        BUCKET_OF_OBJECT
     }
 
     private final Subject subject;
@@ -90,7 +92,7 @@ enum Need {
 
     /** Whether the decision needs the notes of the object. */
     boolean isAboutObject() {
-        return subject != Subject.BUCKET || this == TO_RETAIN || this == TO_HOLD;
+        return subject != Subject.BUCKET;
     }
 
     /** The grant that suffices. Empty if none does. */

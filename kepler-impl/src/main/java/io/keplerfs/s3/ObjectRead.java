@@ -77,11 +77,22 @@ final class ObjectRead {
             return;
         }
         Selection selected = selection.get();
-        Reply head = head(selected, encryption);
-        if (call.operation() == Operation.HEAD_OBJECT) {
-            call.answer(head.withContentLength(selected.range.length()));
+        send(head(selected, encryption), selected.range, encryption);
+    }
+
+    /** For the error page of a website, to which no condition and no range applies. */
+    void answerWhole(HttpResponseStatus status) {
+        Encryption encryption = encryptionOf(object, call);
+        Reply head = Reply.empty(status);
+        ObjectHeaders.describe(object, head.headers());
+        send(head, whole(), encryption);
+    }
+
+    private void send(Reply head, ByteRange range, Encryption encryption) {
+        if (request.method().equals("HEAD")) {
+            call.answer(head.withContentLength(range.length()));
         } else {
-            call.then(encryption.decrypt(stored), plain -> call.send(head, plain, selected.range));
+            call.then(encryption.decrypt(stored), plain -> call.send(head, plain, range));
         }
     }
 

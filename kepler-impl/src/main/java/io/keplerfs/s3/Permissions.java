@@ -96,10 +96,15 @@ final class Permissions {
         return new Permissions(facts.request(), other, requester, bucket, facts.now());
     }
 
-    /** Only a caller that may list a key learns that it is missing, lacks a version, or has a delete marker. */
+    /**
+     * Only a caller that may list a key learns that it is missing, lacks a version, or has a delete marker. A website also tells those
+     * who could read the page, because few websites let visitors list them.
+     */
     void checkMayKnowMissing() {
         RequestFacts listing = facts.ofListing(key);
-        if (!allows(Need.TO_LIST, listing.action(), "", listing)) {
+        boolean isVisit = facts.request().addressing() == S3Request.Addressing.WEBSITE;
+        if (!allows(Need.TO_LIST, listing.action(), "", listing)
+                && !(isVisit && allows(Need.TO_READ_OBJECT, facts.action(), key, facts))) {
             throw refusal(facts.action(), key);
         }
     }
@@ -158,7 +163,7 @@ final class Permissions {
 
     private boolean isEntitled(Need need, Notes object) {
         boolean owns = switch (need.subject()) {
-            case BUCKET -> is(access.owner());
+            case BUCKET, BUCKET_OF_OBJECT -> is(access.owner());
             case OBJECT -> is(access.ownerOf(object));
             case EITHER -> is(access.owner()) || is(access.ownerOf(object));
         };

@@ -7,7 +7,6 @@ import com.google.common.net.InetAddresses;
 import io.keplerfs.Notes;
 import io.keplerfs.policy.Attempt;
 import io.keplerfs.policy.ConditionKey;
-import io.keplerfs.wire.PercentEncoding;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +31,6 @@ record RequestFacts(
         Supplier<Tags> newTags,
         Function<String, Optional<String>> listing)
         implements Attempt.Facts {
-    private static final String COPY_SOURCE = "x-amz-copy-source";
 
     static RequestFacts of(S3Request request, Operation operation, Instant now) {
         Need need = Need.of(operation, false);
@@ -96,8 +94,8 @@ record RequestFacts(
 
     /** A source has many spellings, and a Deny must match them all. */
     private static String text(String header, String value) {
-        return header.equals(COPY_SOURCE)
-                ? PercentEncoding.decode(value).replaceFirst("^/+", "")
+        return header.equals(CopySource.HEADER)
+                ? CopySource.pathIn(value)
                 : new String(value.getBytes(ISO_8859_1), UTF_8);
     }
 
@@ -112,7 +110,7 @@ record RequestFacts(
                     case REQUEST_TAG, REQUEST_TAG_NAMES -> true;
                     case HEADER ->
                         key.name().startsWith("x-amz-")
-                                && !key.name().startsWith(COPY_SOURCE)
+                                && !key.name().startsWith(CopySource.HEADER)
                                 && !key.name().equals("x-amz-content-sha256");
                     default -> false;
                 };

@@ -155,6 +155,10 @@ record S3Request(
         return new S3Request(method, rawPath, path, query, otherHeaders, addressing, bucket, otherKey, tls, address);
     }
 
+    S3Request withoutQuery() {
+        return new S3Request(method, rawPath, path, List.of(), headers, addressing, bucket, key, tls, address);
+    }
+
     /** Leaves out the query and the headers, which hold signatures and keys. */
     @Override
     public String toString() {

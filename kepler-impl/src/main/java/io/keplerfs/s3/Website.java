@@ -31,11 +31,14 @@ record Website(String index, Optional<String> errorPage, List<Rule> rules) {
             Optional<String> newKey,
             Optional<String> newPrefix) {
 
-        /** Always has a host. A bare path that begins with two slashes would let the author of a link choose one. */
+        /**
+         * Always has a host, because a bare path that begins with two slashes would let the author of a link choose one. Without a
+         * protocol the browser keeps its own, which a node behind a proxy does not know.
+         */
         String location(S3Request request) {
             String key = newKey.orElseGet(
                     () -> newPrefix.orElse(prefix) + request.key().substring(prefix.length()));
-            return protocol.map(scheme -> scheme + ":").orElse(request.tls() ? "https:" : "http:") + "//"
+            return protocol.map(scheme -> scheme + "://").orElse("//")
                     + host.or(() -> request.header("Host")).orElseThrow() + "/" + PercentEncoding.PATH.encode(key);
         }
     }

@@ -136,6 +136,14 @@ class PolicyTest {
     }
 
     @Test
+    void anAttemptThatTakesTooMuchWorkIsDenied() {
+        Policy policy = of(ALLOW_ALL + ",'Condition':{'StringNotLike':{'aws:Referer':'*" + "a".repeat(10_000) + "b'}}");
+
+        assertThat(judge(policy, key -> List.of("a".repeat(100)))).isEqualTo(ALLOW);
+        assertThat(judge(policy, key -> List.of("a".repeat(30_000)))).isEqualTo(DENY);
+    }
+
+    @Test
     void everyConditionMustHold() {
         Policy policy = of(ALLOW_ALL + ",'Condition':{'StringEquals':{'aws:username':'ann','aws:Referer':'a'}}");
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class WildcardTest {
     private static boolean matches(String pattern, String text) {
-        return Wildcard.of(pattern).matches(text, Optional.empty());
+        return Wildcard.of(pattern).matches(text, new Evaluation(Optional.empty()));
     }
 
     private static List<String> wordsOf(String letters, int maxLength) {
@@ -51,9 +51,10 @@ class WildcardTest {
     void theNameOfTheUserIsNoPattern() {
         Wildcard home = Wildcard.of("home/${aws:username}/*");
 
-        assertThat(home.matches("home/ann/a", Optional.of("ann"))).isTrue();
-        assertThat(home.matches("home/ann/a", Optional.of("*"))).isFalse();
-        assertThat(home.matches("home//a", Optional.empty())).isFalse();
+        assertThat(home.matches("home/ann/a", new Evaluation(Optional.of("ann"))))
+                .isTrue();
+        assertThat(home.matches("home/ann/a", new Evaluation(Optional.of("*")))).isFalse();
+        assertThat(home.matches("home//a", new Evaluation(Optional.empty()))).isFalse();
     }
 
     @Test
