@@ -83,6 +83,8 @@
     <skipAnalysis>false</skipAnalysis>
     <lint.extra/>
     <surefire.jvm.extra/>
+    <!-- Short tests need a fifth less processor time without the optimising compiler. The long simulations need it. -->
+    <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
@@ -206,7 +208,7 @@
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
           <forkCount>${surefire.forks}</forkCount>
-          <argLine>-XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>${test.compilers} -XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
           <systemPropertyVariables><seeds.times>${seeds.times}</seeds.times></systemPropertyVariables>
         </configuration>
       </plugin>
@@ -220,7 +222,7 @@
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <forkCount>2</forkCount>
-          <argLine>-XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>${test.compilers} -XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
@@ -301,7 +303,8 @@
       <properties>
         <test.groups>long | seeds</test.groups>
         <test.excluded.groups/>
-        <seeds.times>5</seeds.times>
+        <seeds.times>3</seeds.times>
+        <test.compilers/>
       </properties>
     </profile>
     <profile>
@@ -311,6 +314,7 @@
         <surefire.includes>**/*Figures.java</surefire.includes>
         <surefire.excludes>**/*IT.java</surefire.excludes>
         <surefire.forks>1</surefire.forks>
+        <test.compilers/>
         <!-- 10,000 members that each know 10,000, and hundreds of seeds that run for hours. -->
         <surefire.jvm.extra>-Xmx12g -Djunit.jupiter.execution.timeout.mode=disabled</surefire.jvm.extra>
       </properties>

@@ -172,11 +172,17 @@ final class Daemon implements AutoCloseable {
 
     /** Runs the jar with these settings. From the environment of this process it gets only the path. */
     static Process launch(List<String> arguments, Map<String, String> environment, Path log) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of(ClassArchive.option(), "-Xlog:cds*=off", "-jar", JAR.toString()));
+        command.addAll(arguments);
+        return java(command, environment, log);
+    }
+
+    static Process java(List<String> arguments, Map<String, String> environment, Path log) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         // Most of these processes live for seconds, so the second compiler would cost more than it gains.
         List<String> command =
-                new ArrayList<>(List.of(java, "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar"));
-        command.add(JAR.toString());
+                new ArrayList<>(List.of(java, "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
         command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
