@@ -145,8 +145,7 @@ public final class Registers {
      */
     public CompletableFuture<WriteFateResult> resolve(
             RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
-        RegisterWrite proposal =
-                propose(new Task(key, write, true, KEEP, false, true, window, acceptors.deadline(timeout)));
+        RegisterWrite proposal = rewrite(key, write, window, timeout);
         return onLoop(proposal::start)
                 .thenCompose(ChangeResult::requireDone)
                 .thenApply(done -> new WriteFateResult(proposal.fate(), done.value()));
@@ -176,7 +175,8 @@ public final class Registers {
 
     /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */
     public CompletableFuture<Boolean> writeAgain(RegisterKey key, BallotWindow window, Duration timeout) {
-        return onLoop(rewrite(key, window, timeout)::start).thenApply(ChangeResult.Done.class::isInstance);
+        return onLoop(rewrite(key, VersionId.NONE, window, timeout)::start)
+                .thenApply(ChangeResult.Done.class::isInstance);
     }
 
     /**
@@ -267,15 +267,15 @@ public final class Registers {
                 return completedFuture(found.value());
             }
             clock.observe(seen.time());
-            return rewrite(key, BallotWindow.from(seen.time() + 1), timeout)
+            return rewrite(key, VersionId.NONE, BallotWindow.from(seen.time() + 1), timeout)
                     .start()
                     .thenCompose(ChangeResult::requireDone)
                     .thenApply(ChangeResult.Done::value);
         });
     }
 
-    private RegisterWrite rewrite(RegisterKey key, BallotWindow window, Duration timeout) {
-        return propose(new Task(key, VersionId.NONE, true, KEEP, false, true, window, acceptors.deadline(timeout)));
+    private RegisterWrite rewrite(RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
+        return propose(new Task(key, write, true, KEEP, false, true, window, acceptors.deadline(timeout)));
     }
 
     private RegisterWrite propose(Task task) {
