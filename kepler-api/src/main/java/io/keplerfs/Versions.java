@@ -31,7 +31,8 @@ public interface Versions {
      * Lists one page, markers included. The consistency of the options does not count.
      *
      * @param afterVersion a version of the key {@link ListOptions#after()}. The page then begins with the older versions of that key.
-     *     If this version was removed meanwhile, the time in its id tells which ones are older
+     *     If this version was removed meanwhile, the page begins at the first lower id. It may then repeat versions whose writes
+     *     overlapped with that one
      */
     default VersionPage listPage(ListOptions options, Optional<VersionId> afterVersion) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).listPageAsync(options, afterVersion));

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class BucketCatalog {
     static final Duration CACHE_TIME = Duration.ofSeconds(10);
     /** How long a caller waits for a newer record than the cached one. */
-    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
     /** Prefix of a setting of the store per bucket: the bucket's record, or nothing after the bucket was deleted. */
     private static final String SETTING = "bucket/";
 
@@ -74,15 +74,12 @@ final class BucketCatalog {
         return cached(bucket).orElse(BucketRecord.UNRECORDED);
     }
 
-    /** Whether no call that turns versioning on can have returned yet. */
-    boolean surelyKeepsNoVersions(String bucket) {
+    /** Whether no call that turns versioning on can have returned without {@link #known} telling so. */
+    boolean isFresh(String bucket) {
         Cached cached = cache.get(bucket);
         return cached == null
                 ? bucket.startsWith(PartUploadName.PARTS)
-                : isFresh(cached)
-                        && cached.record()
-                                .filter(record -> !record.keepsVersions())
-                                .isPresent();
+                : cached.record().isPresent() && isFresh(cached);
     }
 
     private Optional<BucketRecord> cached(String bucket) {

@@ -9,34 +9,44 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeFunction.Decision;
 import io.keplerfs.register.ChangeFunction.Keep;
 import io.keplerfs.register.ChangeFunction.Refuse;
 import io.keplerfs.register.ChangeFunction.Write;
+import io.keplerfs.register.ChangeResult;
+import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates, changes and deletes buckets, and tells the other nodes, which would otherwise trust their caches for some seconds.
  * Thread-safe.
  *
  * <pre>
- * BUCKET_CHANGED   text bucket | bytes value of its register      answer: empty
+ * BUCKET_CHANGED   text bucket | bytes value of its register | long time of a ballot      answer: long time of a later ballot
  * </pre>
  */
 final class BucketChanges {
@@ -45,18 +55,43 @@ final class BucketChanges {
     /** How long a caller waits for a member that seems to be up. */
     private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(1);
 
+    /** The clock of a silent member may be a little ahead. Its last ballot under the old record must be in the past for all others. */
+    private static final Duration LONGEST_TRUST = BucketCatalog.CACHE_TIME.plusSeconds(5);
+
+    private static final Logger log = LoggerFactory.getLogger(BucketChanges.class);
+
     private final NodeContext node;
-    private final FileServices services;
+    private final HybridClock clock;
+    private final BucketCatalog buckets;
+    private final ManifestCommitter committer;
     private final Supplier<Set<NodeId>> peers;
+    private final WriteTurns turns;
+
+    /** Buckets of which every node is known to know that they keep versions. */
+    private final Set<String> spread = ConcurrentHashMap.newKeySet();
 
     /** @param peers the nodes that may serve calls, also those that own nothing yet */
-    BucketChanges(NodeContext node, FileServices services, Supplier<Set<NodeId>> peers) {
+    BucketChanges(
+            NodeContext node,
+            HybridClock clock,
+            BucketCatalog buckets,
+            ManifestCommitter committer,
+            Supplier<Set<NodeId>> peers) {
         this.node = node;
-        this.services = services;
+        this.clock = clock;
+        this.buckets = buckets;
+        this.committer = committer;
         this.peers = peers;
+        this.turns = new WriteTurns(node.loop());
         node.rpc().serve(MessageKind.BUCKET_CHANGED, (from, head, body, responder) -> {
-            services.buckets.hear(head.text(), RegisterValue.decode(head.bytes()));
-            responder.respond(new WireWriter().toMessage());
+            buckets.hear(head.text(), RegisterValue.decode(head.bytes()));
+            ballotAbove(head.int64()).whenComplete((time, failure) -> {
+                if (time == null) {
+                    responder.fail("this node makes no ballots: " + failure);
+                } else {
+                    responder.respond(new WireWriter().int64(time).toMessage());
+                }
+            });
         });
     }
 
@@ -84,14 +119,74 @@ final class BucketChanges {
                 .orElseGet(() -> new Refuse("the bucket has other settings by now"));
         // Also if it was on before: this call may repeat one that has not returned.
         boolean waitsForAll = settings.versioning() == Versioning.ON
-                && (seen.settings().versioning() != Versioning.ON || settings.equals(seen.settings()));
-        return commit(name, write, replace, waitsForAll)
-                .thenCompose(value -> describe(name, value))
-                .exceptionallyCompose(Futures.recover(
-                        PreconditionFailedException.class,
-                        outdated -> services.buckets
-                                .newest(name, TIMEOUT)
-                                .thenCompose(refreshed -> failedFuture(outdated))));
+                && (seen.settings().versioning() != Versioning.ON
+                        || seen.settings().holds() != settings.holds()
+                        || settings.equals(seen.settings()));
+        Supplier<CompletableFuture<RegisterValue>> replaceInTurn = () -> requireAsSeen(seen)
+                .thenCompose(same -> commit(
+                                name, () -> committer.commit(BucketRecord.registerOf(name), write, replace, TIMEOUT))
+                        .exceptionallyCompose(Futures.recover(
+                                PreconditionFailedException.class,
+                                outdated -> buckets.newest(name, TIMEOUT)
+                                        .thenCompose(refreshed -> failedFuture(outdated)))));
+        return turns.take(BucketRecord.registerOf(name), TIMEOUT, replaceInTurn, value -> completedFuture(null))
+                .thenCompose(value -> announce(name, value, waitsForAll))
+                .thenCompose(value -> describe(name, value));
+    }
+
+    /** Refuses a caller that has lost a race by a read. A ballot would cost an fsync, and disturb the next writer. */
+    private CompletableFuture<?> requireAsSeen(BucketInfo seen) {
+        String name = seen.name();
+        return buckets.known(name).info(name).equals(seen)
+                ? completedFuture(seen)
+                : buckets.newest(name, TIMEOUT)
+                        .thenCompose(record -> record.info(name).equals(seen)
+                                ? completedFuture(seen)
+                                : failedFuture(new PreconditionFailedException(
+                                        "bucket '" + name + "' has other settings by now")));
+    }
+
+    /** Takes over the record of a bucket of a former cluster. Several nodes do that, and the register takes it once. */
+    CompletableFuture<?> takeOver(String name, RegisterValue former) {
+        BucketRecord theirs = BucketRecord.fromBytes(former.payload());
+        ChangeFunction merge = current -> {
+            Optional<BucketRecord> own = BucketRecord.of(current);
+            BucketRecord merged = own.map(
+                            record -> record.mergedWith(theirs, FormerClusterFiles.isLater(former, current)))
+                    .orElse(theirs);
+            return own.equals(Optional.of(merged))
+                    ? new Keep()
+                    : new Write(merged.toBytes(), false, 0, former.ancestors());
+        };
+        return commit(name, () -> committer.repeat(BucketRecord.registerOf(name), former.id(), merge, TIMEOUT))
+                .thenCompose(value -> {
+                    BucketRecord.of(value)
+                            .filter(now -> !now.settings()
+                                    .notes()
+                                    .equals(theirs.settings().notes()))
+                            .ifPresent(now -> log.warn(
+                                    "both clusters had a bucket {}, with other settings. Check who may use it now",
+                                    name));
+                    return announce(name, value, false);
+                });
+    }
+
+    /** Completes when no node can overwrite a file of this bucket unseen any more. Fails while the bucket keeps no versions. */
+    CompletableFuture<?> awaitVersioning(String name) {
+        if (spread.contains(name) && buckets.known(name).keepsVersions()) {
+            return completedFuture(null);
+        }
+        return commit(
+                        name,
+                        () -> node.newId()
+                                .thenCompose(unused -> committer.commit(
+                                        BucketRecord.registerOf(name), unused, current -> new Keep(), TIMEOUT)))
+                .thenCompose(value -> BucketRecord.of(value)
+                                .filter(BucketRecord::keepsVersions)
+                                .isPresent()
+                        ? announce(name, value, true).thenRun(() -> spread.add(name))
+                        : failedFuture(
+                                new UnavailableException("the settings of bucket '" + name + "' have yet to arrive")));
     }
 
     private static CompletableFuture<BucketInfo> describe(String name, RegisterValue value) {
@@ -115,8 +210,7 @@ final class BucketChanges {
     }
 
     private CompletableFuture<Optional<String>> anyKey(String name) {
-        return services.buckets
-                .require(name, TIMEOUT)
+        return buckets.require(name, TIMEOUT)
                 .thenCompose(record -> node.list(name, record.shards(), new Fold("", ""), "", 1, false, TIMEOUT))
                 .thenCompose(found -> found.entries().isEmpty()
                         ? node.read(tables -> undelivered(tables, name))
@@ -131,34 +225,67 @@ final class BucketChanges {
                 .findFirst();
     }
 
-    /** @param waitsForAll whether the cache of a member that does not confirm must have run out before the call ends */
     private CompletableFuture<RegisterValue> commit(
             String name, VersionId write, ChangeFunction change, boolean waitsForAll) {
-        long begunNanos = node.loop().nanoTime();
-        return services.committer
-                .commit(BucketRecord.registerOf(name), write, change, TIMEOUT)
-                .thenCompose(done -> {
-                    services.buckets.remember(name, done.value(), begunNanos);
-                    return announce(name, done.value())
-                            .thenCompose(all -> all || !waitsForAll
-                                    ? completedFuture(null)
-                                    : node.loop().elapsed(BucketCatalog.CACHE_TIME))
-                            .thenApply(known -> done.value());
-                });
+        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), write, change, TIMEOUT))
+                .thenCompose(value -> announce(name, value, waitsForAll));
     }
 
-    /** Completes with whether every other node has confirmed. */
-    private CompletableFuture<Boolean> announce(String name, RegisterValue value) {
+    private CompletableFuture<RegisterValue> commit(
+            String name, Supplier<CompletableFuture<ChangeResult.Done>> commit) {
+        long begunNanos = node.loop().nanoTime();
+        return commit.get().thenApply(done -> {
+            buckets.remember(name, done.value(), begunNanos);
+            return done.value();
+        });
+    }
+
+    /**
+     * Tells the other nodes.
+     *
+     * @param waitsForAll whether no put under the old record may replace a version that is written after this call. Such a put may still
+     *     be on its way, and wins if its ballot is higher. So a second round lifts every clock above all ballots so far
+     */
+    private CompletableFuture<RegisterValue> announce(String name, RegisterValue value, boolean waitsForAll) {
+        if (!waitsForAll) {
+            return tell(name, value, 0).thenApply(highest -> value);
+        }
+        return ballotAbove(0)
+                .thenCompose(own -> tell(name, value, own))
+                .thenCompose(highest -> highest.isPresent()
+                        ? ballotAbove(highest.get()).thenCompose(own -> tell(name, value, own))
+                        : completedFuture(highest))
+                .exceptionally(noBallot -> Optional.empty())
+                .thenCompose(highest -> highest.isPresent()
+                        ? completedFuture(null)
+                        : node.loop().elapsed(LONGEST_TRUST))
+                .thenApply(known -> value);
+    }
+
+    /** Completes with the time of the highest ballot of all nodes. Empty if one has not confirmed. */
+    private CompletableFuture<Optional<Long>> tell(String name, RegisterValue value, long ballotTime) {
         Set<NodeId> others = new TreeSet<>(peers.get());
         node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
         others.remove(node.rpc().self());
-        WireWriter message = MessageKind.BUCKET_CHANGED.request().text(name).bytes(value.encode());
-        AtomicInteger confirmed = new AtomicInteger();
+        WireWriter message = MessageKind.BUCKET_CHANGED
+                .request()
+                .text(name)
+                .bytes(value.encode())
+                .int64(ballotTime);
+        Queue<Long> times = new ConcurrentLinkedQueue<>(List.of(ballotTime));
         return Futures.all(
                         others.stream().filter(node.rpc()::reachable).toList(),
                         other -> node.rpc()
-                                .ask(other, message, CONFIRM_TIMEOUT, answer -> confirmed.incrementAndGet())
-                                .exceptionally(silent -> 0))
-                .thenApply(ended -> confirmed.get() == others.size());
+                                .ask(other, message, CONFIRM_TIMEOUT, answer -> times.add(answer.int64()))
+                                .exceptionally(silent -> false))
+                .thenApply(
+                        ended -> times.size() > others.size() ? Optional.of(Collections.max(times)) : Optional.empty());
+    }
+
+    /** Makes all later ballots of this node higher than this time, and completes with the time of one. */
+    private CompletableFuture<Long> ballotAbove(long time) {
+        return CompletableFuture.runAsync(() -> clock.observe(time), node.loop()::execute)
+                .thenCompose(observed -> clock.nextReserved())
+                .thenApply(Ballot::time);
     }
 }

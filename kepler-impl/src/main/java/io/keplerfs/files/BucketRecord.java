@@ -9,6 +9,8 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -68,6 +70,29 @@ record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
 
     BucketRecord with(BucketSettings other) {
         return new BucketRecord(createdMillis, shards, other);
+    }
+
+    /**
+     * The record after a former cluster has brought its own. The bucket keeps versions and allows holds if either did. If both
+     * clusters had made the bucket, the notes of this one stay in force, because notes say who may do what. The others remain under
+     * names that begin with {@code former/}.
+     *
+     * @param isLater whether the other record was written later. It counts if both are of the same bucket
+     */
+    BucketRecord mergedWith(BucketRecord other, boolean isLater) {
+        BucketSettings theirs = other.settings;
+        boolean same = createdMillis == other.createdMillis;
+        Map<String, String> notes = new HashMap<>(same && isLater ? theirs.notes() : settings.notes());
+        if (!same) {
+            theirs.notes().forEach((name, value) -> {
+                if (!value.equals(settings.notes().get(name))) {
+                    notes.put("former/" + other.createdMillis + "/" + name, value);
+                }
+            });
+        }
+        boolean on = settings.versioning() == Versioning.ON || theirs.versioning() == Versioning.ON;
+        Versioning versioning = on ? Versioning.ON : keepsVersions() ? settings.versioning() : theirs.versioning();
+        return with(new BucketSettings(versioning, settings.holds() || theirs.holds(), notes));
     }
 
     /** Whether its files can have markers and older versions. */

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  *
  * @param file the file that its references name. For a loser the shard is unknown
  */
-record ChunkedVersion(RegisterKey file, VersionId id, Manifest manifest, boolean isLoser) {
+record ChunkedVersion(RegisterKey file, History.Item item, boolean isLoser) {
     /** Those that the value of any register names itself. Throws {@code MalformedMessageException} if it cannot be read. */
     static List<ChunkedVersion> in(RegisterKey key, RegisterValue value) {
         boolean isLoser = key.bucket().equals(ConflictRecord.CONFLICTS);
@@ -25,7 +25,7 @@ record ChunkedVersion(RegisterKey file, VersionId id, Manifest manifest, boolean
         RegisterKey file = isLoser ? ConflictRecord.fileOf(key.key()) : key;
         return History.of(version).items().stream()
                 .filter(item -> item.manifest().hasChunks())
-                .map(item -> new ChunkedVersion(file, item.id(), item.manifest(), isLoser))
+                .map(item -> new ChunkedVersion(file, item, isLoser))
                 .toList();
     }
 
@@ -38,7 +38,15 @@ record ChunkedVersion(RegisterKey file, VersionId id, Manifest manifest, boolean
         return old.stream().filter(version -> !kept.contains(version.pin())).toList();
     }
 
+    VersionId id() {
+        return item.id();
+    }
+
+    Manifest manifest() {
+        return item.manifest();
+    }
+
     Pin pin() {
-        return new Pin(manifest.upload(), file.bucket(), file.key());
+        return new Pin(manifest().upload(), file.bucket(), file.key());
     }
 }

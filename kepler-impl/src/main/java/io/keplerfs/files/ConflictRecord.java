@@ -32,7 +32,9 @@ record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser
     private static final int VERSION_CHARACTERS = 32;
 
     ConflictRecord {
-        loser = new RegisterValue(loser.id(), loser.time(), List.of(), 0, loser.absent(), loser.payload());
+        // Releases ask for a conflict by the id of the version, also if its notes have changed since.
+        loser = new RegisterValue(
+                StoredVersion.idOf(loser), loser.time(), List.of(), 0, loser.absent(), loser.payload());
     }
 
     /** The register for a conflict about this version of the file, whether there is one or not. */

@@ -58,7 +58,7 @@ record ConflictStore(
         ConflictRecord record = new ConflictRecord(winner, node.loop().wallMillis(), loser);
         ChangeFunction change = current ->
                 current.isNone() ? new ChangeFunction.Write(record.toBytes(), false) : new ChangeFunction.Keep();
-        RegisterKey register = ConflictRecord.registerOf(file, loser.id());
+        RegisterKey register = ConflictRecord.registerOf(file, record.loser().id());
         String name = ManifestCommitter.name(file);
         return node.newId()
                 .thenCompose(id -> committer
@@ -67,7 +67,7 @@ record ConflictStore(
                             if (done.value().id().equals(id)) {
                                 log.info(
                                         "version {} of {} lost against {} and is kept as a conflict",
-                                        loser.id(),
+                                        record.loser().id(),
                                         name,
                                         winner);
                                 events.accept(new KeplerEvent.ConflictRecorded(record.describe(file)));

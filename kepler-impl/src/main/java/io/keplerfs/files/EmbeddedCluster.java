@@ -26,12 +26,14 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ListResult;
+import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.ChunkExplainer;
 import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.repair.VersionChunks;
 import io.keplerfs.replication.UploadRetention;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +103,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     /** Tells the repair which chunks a version needs. */
     public VersionChunks versionChunks() {
-        return new ManifestVersionChunks(node);
+        return new ManifestVersionChunks(node, services.historyReader);
     }
 
     /** Starts the work on what earlier runs left. Called once, on the loop. */
@@ -178,6 +180,11 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
         return calls.read(() -> registerOf(bucket, key)
                 .thenApply(register -> node.views().ownersOf(register).sets())
                 .thenCompose(admin.status::members));
+    }
+
+    /** The id of the newest version in the value of a file's register. */
+    public static VersionId versionIn(RegisterValue value) {
+        return StoredVersion.idOf(value);
     }
 
     /** Finds the register that holds the manifest of a file. */

@@ -8,6 +8,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -115,8 +116,18 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
         }
 
         @Override
-        public Optional<VersionId> target(History history) {
-            return Optional.of(name);
+        public List<VersionId> targets(History history) {
+            return List.of(name);
+        }
+
+        /** A version that is still there was not removed. But another one may have become the unversioned one. */
+        @Override
+        public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+                throws KeplerException {
+            if (name.equals(VersionId.NONE) && history.hasUnversioned()) {
+                throw doubt;
+            }
+            return history.find(name).isPresent() ? apply(current, history) : history;
         }
 
         @Override
@@ -158,8 +169,17 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
     private record Annotation(BucketRecord bucket, Holds holds, FileInfo seen, Notes notes, boolean overrideHold)
             implements HistoryEdit {
         @Override
-        public Optional<VersionId> target(History history) {
-            return Optional.of(seen.version());
+        public List<VersionId> targets(History history) {
+            return List.of(seen.version());
+        }
+
+        @Override
+        public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+                throws KeplerException {
+            return history.find(seen.version())
+                    .filter(found -> found.manifest().notes().equals(notes))
+                    .map(done -> history)
+                    .orElseThrow(() -> doubt);
         }
 
         @Override

@@ -10,6 +10,7 @@ import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Priority;
 import java.time.Duration;
@@ -38,24 +39,35 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
 
     /** The ballots under which the value may be delivered. */
     BallotWindow ballots(RegisterValue value) {
-        Duration longest = node.limits().longestUpload();
-        return Manifest.ifChunked(value)
-                .map(manifest -> UploadIdGenerator.commitBallots(manifest.upload(), longest))
-                .orElse(BallotWindow.ANY);
+        return Manifest.ifChunked(value).map(this::ballots).orElse(BallotWindow.ANY);
+    }
+
+    BallotWindow ballots(Manifest manifest) {
+        return manifest.hasChunks()
+                ? UploadIdGenerator.commitBallots(
+                        manifest.upload(), node.limits().longestUpload())
+                : BallotWindow.ANY;
     }
 
     /** Stores the write with a new upload, and hints for its chunks. Empty if the write was overwritten meanwhile. */
     CompletableFuture<Optional<PendingWriteRow>> reupload(PendingWriteRow pending, RegisterValue value) {
-        return UploadIdGenerator.next(node.loop(), clock).thenCompose(upload -> {
-            Manifest manifest = Manifest.of(value).withUpload(upload);
-            byte[] renewed = value.withPayload(manifest.toBytes()).encode();
+        return pinAnew(pending.key(), Manifest.of(value)).thenCompose(manifest -> {
+            byte[] renewed = HistoryFormat.withManifest(value, manifest).encode();
             PendingWriteRow row = new PendingWriteRow(pending.key(), pending.id(), pending.ballot(), renewed);
-            Pin pin = new Pin(upload, pending.key().bucket(), pending.key().key());
+            return node.store().write(tables -> replace(tables, row));
+        });
+    }
+
+    /** Completes with the manifest under a new upload, when the hints for its chunks are durable. */
+    CompletableFuture<Manifest> pinAnew(RegisterKey key, Manifest old) {
+        return UploadIdGenerator.next(node.loop(), clock).thenCompose(upload -> {
+            Manifest manifest = old.withUpload(upload);
+            Pin pin = new Pin(upload, key.bucket(), key.key());
             ChunkOffsets chunks = new ChunkOffsets(node, manifest, pin, GetOptions.defaults());
             return node.ownership(TIMEOUT)
                     .thenCompose(
                             now -> chunks.hintAll(now, Priority.UNDER_REPLICATED, REASON, hints -> pinAll(pin, hints)))
-                    .thenCompose(pinned -> node.store().write(tables -> replace(tables, row)));
+                    .thenApply(pinned -> manifest);
         });
     }
 
@@ -90,9 +102,8 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
     }
 
     /** Tells the owners that the upload of a delivered write is committed, so that they need not ask. */
-    void confirm(RegisterValue value) {
-        if (!value.absent() && Manifest.of(value).hasChunks()) {
-            Manifest manifest = Manifest.of(value);
+    void confirm(Manifest manifest) {
+        if (manifest.hasChunks()) {
             node.views()
                     .ownership()
                     .map(ownership -> ChunkOwners.of(ChunkOwners.partitionsOf(manifest), ownership))

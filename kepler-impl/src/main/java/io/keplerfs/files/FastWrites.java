@@ -30,7 +30,6 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,6 +70,7 @@ final class FastWrites {
     private final FastWriteAgeCheck membershipCheck;
     private final ConflictStore conflicts;
     private final SeenVersions seen;
+    private final HistoryDelivery histories;
     /**
      * Pending writes that a later write through this node has replaced. Some may be on their way to their owners all the same,
      * and the list of ancestors is too short to name them all. A delivery takes seconds, and 10,000 overwrites are a megabyte.
@@ -109,7 +109,13 @@ final class FastWrites {
         }
     }
 
-    FastWrites(NodeContext node, HybridClock clock, ConflictStore conflicts, SeenVersions seen) {
+    FastWrites(
+            NodeContext node,
+            HybridClock clock,
+            ConflictStore conflicts,
+            SeenVersions seen,
+            HistoryDelivery histories) {
+        this.histories = histories;
         this.node = node;
         this.clock = clock;
         this.uploads = new FastWriteReferences(node);
@@ -234,14 +240,17 @@ final class FastWrites {
 
     /** Removes pending writes that a later write through this node knew. No other node has seen them. */
     private void removeOverwritten(Store.Transaction tables, RegisterKey key, Predicate<PendingWriteRow> overwritten) {
-        tables.pendingWrites(key).stream().filter(overwritten).forEach(pending -> {
-            recentOverwrites.add(pending.id());
-            tables.removePendingWrite(key, pending.id());
-            // Its delivery may be under way. So the register is asked a little later whether its chunks can go.
-            Manifest.ifChunked(RegisterValue.decode(pending.value()))
-                    .map(old -> ReleaseTask.ended(node.queue(), key, pending.id(), old, node.nowMillis()))
-                    .ifPresent(tables::enqueue);
-        });
+        tables.pendingWrites(key).stream()
+                .filter(overwritten)
+                .filter(pending -> !histories.takes(key, RegisterValue.decode(pending.value())))
+                .forEach(pending -> {
+                    recentOverwrites.add(pending.id());
+                    tables.removePendingWrite(key, pending.id());
+                    // Its delivery may be under way. So the register is asked a little later whether its chunks can go.
+                    Manifest.ifChunked(RegisterValue.decode(pending.value()))
+                            .map(old -> ReleaseTask.ended(node.queue(), key, pending.id(), old, node.nowMillis()))
+                            .ifPresent(tables::enqueue);
+                });
     }
 
     /** An ordinary write through this node is now the newest version. It has overwritten the pending writes before it. */
@@ -287,7 +296,16 @@ final class FastWrites {
         VersionId version = id.version();
         return node.store()
                 .read(tables -> find(tables, key, version).map(pending -> Attempt.of(node, tables, pending, task)))
-                .thenCompose(Futures.ifPresent(this::deliver));
+                .thenCompose(Futures.ifPresent(attempt -> histories
+                        .lookUp(key)
+                        .thenCompose(known ->
+                                histories.takes(key, attempt.value()) ? addToHistory(attempt) : deliver(attempt))));
+    }
+
+    private CompletableFuture<Void> addToHistory(Attempt attempt) {
+        return histories
+                .deliver(attempt.pending(), attempt.former().isPresent(), reupload)
+                .thenCompose(added -> remove(attempt.pending()));
     }
 
     private CompletableFuture<Void> deliver(Attempt attempt) {
@@ -328,7 +346,8 @@ final class FastWrites {
                 return dropped.thenApply(ended -> outcome);
             }
             return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
-                    .thenCompose(durable -> deliver(attempt, Set.copyOf(Sets.union(kept, Set.of(current.id())))));
+                    .thenCompose(durable ->
+                            deliver(attempt, Set.copyOf(Sets.union(kept, Set.of(StoredVersion.idOf(current))))));
         });
     }
 
@@ -344,7 +363,8 @@ final class FastWrites {
             return completedFuture(null);
         }
         VersionId before = current.ancestors().get(0).id();
-        return kept.contains(before)
+        // New notes make a new value, but replace no version.
+        return kept.contains(before) && !StoredVersion.idOf(current).equals(before)
                 ? conflicts.drop(key.bucket(), key.key(), before).thenApply(ended -> null)
                 : completedFuture(null);
     }
@@ -361,17 +381,17 @@ final class FastWrites {
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
         RegisterValue written = attempt.value();
-        if (current.id().equals(written.id())) {
+        if (StoredVersion.idOf(current).equals(written.id()) || current.id().equals(written.id())) {
             return new ChangeFunction.Keep();
+        } else if (History.of(current).provesVersioning()) {
+            return new ChangeFunction.Refuse("the key keeps versions");
         }
         ChangeFunction.Decision decision = attempt.former()
                 .map(rules -> rules.decide(written, current))
                 .orElseGet(() -> decide(written, attempt.since(), current));
-        History history = History.of(current);
-        if (decision instanceof ChangeFunction.Write && history.provesVersioning()) {
-            return addTo(history, written);
-        }
-        return decision instanceof ChangeFunction.Write && !kept.contains(current.id()) && wouldLose(attempt, current)
+        return decision instanceof ChangeFunction.Write
+                        && !kept.contains(StoredVersion.idOf(current))
+                        && wouldLose(attempt, current)
                 ? new ChangeFunction.Refuse(MUST_BE_KEPT)
                 : decision;
     }
@@ -390,18 +410,6 @@ final class FastWrites {
         return new ChangeFunction.Write(written.payload(), false);
     }
 
-    /** The bucket has begun to keep versions since this node took the write. So the write replaces none of them. */
-    private static ChangeFunction.Decision addTo(History history, RegisterValue written) {
-        Manifest manifest = written.absent()
-                ? Manifest.bare(
-                        written.id(), 0, OptionalLong.empty(), Manifest.writtenOf(written), new Manifest.Marker())
-                : Manifest.of(written);
-        History next = history.with(new StoredVersion(written.id(), true, manifest));
-        return history.find(written.id()).isPresent()
-                ? new ChangeFunction.Keep()
-                : new ChangeFunction.Write(HistoryFormat.toBytes(next, written.id()), false);
-    }
-
     /** Whether the delivery would replace a version with content that its writer did not know. */
     private boolean wouldLose(Attempt attempt, RegisterValue current) {
         boolean atOnce =
@@ -418,9 +426,11 @@ final class FastWrites {
         } else if (outcome instanceof ChangeResult.Indeterminate maybe) {
             return failedFuture(new IllegalStateException(maybe.reason()));
         } else if (outcome instanceof ChangeResult.Done done) {
-            reupload.confirm(done.value());
+            Manifest.ifChunked(done.value()).ifPresent(reupload::confirm);
         } else if (outcome instanceof ChangeResult.Refused refused) {
-            return keepAsConflict(attempt, refused.current()).thenCompose(kept -> remove(pending));
+            return History.of(refused.current()).provesVersioning()
+                    ? addToHistory(attempt)
+                    : keepAsConflict(attempt, refused.current()).thenCompose(kept -> remove(pending));
         }
         seen.note(pending.key(), attempt.value());
         return remove(pending);

@@ -41,16 +41,18 @@ final class FileServices {
         buckets = new BucketCatalog(node, versions);
         committer = new ManifestCommitter(node, catchUp);
         conflicts = new ConflictStore(node, versions, committer, events);
-        fastWrites = new FastWrites(node, clock, conflicts, seen);
+
         uploads = new RunningUploads(node, clock);
         historyWriter = new HistoryWriter(node, committer, historyReader, uploads);
+        bucketChanges = new BucketChanges(node, clock, buckets, committer, peers);
+        fastWrites = new FastWrites(
+                node, clock, conflicts, seen, new HistoryDelivery(buckets, bucketChanges, historyWriter));
         writer = new FileWriter(node, versions, buckets, uploads, historyWriter, fastWrites);
         joiner = new FileJoiner(node, versions, buckets, writer);
         lister = new Lister(node, buckets, versions);
         changes = new ChangeFeed(node, buckets, lister);
         partUploads = new PartUploadRecords(node, versions, buckets, committer);
         parts = new Parts(node, partUploads, writer, joiner, lister);
-        formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites);
-        bucketChanges = new BucketChanges(node, this, peers);
+        formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites, bucketChanges);
     }
 }

@@ -25,7 +25,6 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -185,7 +184,7 @@ record FileWriter(
     CompletableFuture<ChangeResult.Done> commit(NewVersion edit, Terms terms) {
         return buckets.require(edit.key.bucket(), terms.timeout())
                 .thenCompose(record -> record.keepsVersions()
-                        ? history.commitInTurn(edit.key, edit.id, edit, terms)
+                        ? history.add(edit, terms)
                         : history.commit(edit.key, edit.id, edit, terms))
                 .thenCompose(
                         done -> fastWrites.overwritten(edit.key, done.value()).thenApply(noted -> done));
@@ -217,8 +216,7 @@ record FileWriter(
         }
         Terms terms = new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
         return buckets.require(bucket, options.timeout()).thenCompose(record -> {
-            Manifest marker =
-                    Manifest.bare(version, 0, OptionalLong.empty(), WriteTime.now(node.loop()), new Manifest.Marker());
+            Manifest marker = Manifest.marker(version, WriteTime.now(node.loop()));
             NewVersion delete = edit(record.registerOf(bucket, key), version, marker, WriteCondition.of(options));
             return commit(delete, terms).thenApply(done -> delete.existed().orElse(options.isRetry()));
         });

@@ -50,12 +50,19 @@ final class FormerClusterFiles {
     private final HybridClock clock;
     private final ManifestCommitter committer;
     private final FastWrites fastWrites;
+    private final BucketChanges bucketChanges;
     /** When this node last had nothing to hand over. */
     private long idleNanos;
 
     private long lastPageNanos;
 
-    FormerClusterFiles(NodeContext node, HybridClock clock, ManifestCommitter committer, FastWrites fastWrites) {
+    FormerClusterFiles(
+            NodeContext node,
+            HybridClock clock,
+            ManifestCommitter committer,
+            FastWrites fastWrites,
+            BucketChanges bucketChanges) {
+        this.bucketChanges = bucketChanges;
         this.node = node;
         this.clock = clock;
         this.idleNanos = node.loop().nanoTime();
@@ -165,10 +172,13 @@ final class FormerClusterFiles {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Copies a bucket, a conflict or the like, unless this cluster has or had the same record. */
+    /** Copies a conflict or the like, unless this cluster has or had the same record. */
     private CompletableFuture<?> copyRecord(RegisterKey key, RegisterValue value, long beganMillis) {
         if (key.bucket().equals(EmbeddedAccessKeys.KEYS) && !value.isNone()) {
             return copyAccessKey(key, value, FastWriteAgeCheck.mayHideDelete(node, beganMillis));
+        }
+        if (key.bucket().equals(BucketRecord.BUCKETS) && !value.absent()) {
+            return bucketChanges.takeOver(key.key(), value);
         }
         // An unfinished upload in parts ends with its cluster, and its sender begins anew.
         return value.absent() || PartUploadName.isRecord(key) || PartUploadName.isPart(key)
@@ -187,7 +197,7 @@ final class FormerClusterFiles {
         return committer.repeat(key, value.id(), change, TIMEOUT);
     }
 
-    private static boolean isLater(RegisterValue one, RegisterValue other) {
+    static boolean isLater(RegisterValue one, RegisterValue other) {
         return !other.descendsFrom(one.id())
                 && (one.descendsFrom(other.id())
                         || one.id().notBeforeMillis().orElse(0)
@@ -199,10 +209,9 @@ final class FormerClusterFiles {
     }
 
     private CompletableFuture<RegisterValue> writeIfNew(RegisterKey key, byte[] payload) {
-        boolean again = key.bucket().equals(BucketRecord.BUCKETS);
-        ChangeFunction change = current -> current.isNone() || (again && current.absent())
-                ? new ChangeFunction.Write(payload, false)
-                : new ChangeFunction.Keep();
+
+        ChangeFunction change =
+                current -> current.isNone() ? new ChangeFunction.Write(payload, false) : new ChangeFunction.Keep();
         return node.newId()
                 .thenCompose(id -> committer.commit(key, id, change, TIMEOUT))
                 .thenApply(done -> done.value());

@@ -44,12 +44,10 @@ record FormerClusterRules(long beganMillis, boolean mayHideDelete) {
 
     /** The same version as a fast write, because a version that it replaces may be kept as a conflict. */
     static RegisterValue asFastWrite(RegisterValue version) {
-        return version.withPayload(
-                version.absent()
-                        ? Manifest.tombstone(
-                                Manifest.tokenOf(version),
-                                Manifest.writtenOf(version).takenOver())
-                        : Manifest.of(version).takenOver().toBytes());
+        return version.absent()
+                ? version.withPayload(Manifest.tombstone(
+                        Manifest.tokenOf(version), Manifest.writtenOf(version).takenOver()))
+                : HistoryFormat.withManifest(version, Manifest.of(version).takenOver());
     }
 
     /** Of two versions with different fencing tokens, the one with the higher token stays. */

@@ -1,11 +1,14 @@
 package io.keplerfs.files;
 
+import com.google.common.base.Preconditions;
 import io.keplerfs.Hold;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -57,6 +60,18 @@ record History(List<Item> items) {
                                 || !version.manifest().notes().hold().equals(Hold.NONE));
     }
 
+    /** Whether it has the version that {@link VersionId#NONE} names, perhaps in a page. */
+    boolean hasUnversioned() {
+        return find(VersionId.NONE).isPresent() || pages().anyMatch(HistoryPage::hasUnversioned);
+    }
+
+    /** Whether the next history has lost a version. A change that opens or closes a page loses none. */
+    boolean hasMoreThan(History next) {
+        Set<VersionId> kept = next.versions().map(StoredVersion::id).collect(Collectors.toSet());
+        return pages().toList().equals(next.pages().toList())
+                && !versions().map(StoredVersion::id).allMatch(kept::contains);
+    }
+
     /** Puts a version in front. One that is not versioned replaces the earlier such version, which must be in no page. */
     History with(StoredVersion newest) {
         Stream<Item> older = items.stream()
@@ -67,6 +82,7 @@ record History(List<Item> items) {
     /** Puts these items in the place of one. */
     History replace(Item old, List<? extends Item> others) {
         int at = items.indexOf(old);
+        Preconditions.checkArgument(at >= 0, "the history lacks %s", old.id());
         return replace(at, at + 1, others);
     }
 

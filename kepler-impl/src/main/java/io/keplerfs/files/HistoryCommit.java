@@ -3,6 +3,8 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.Durability;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
@@ -14,6 +16,8 @@ import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -39,15 +43,27 @@ final class HistoryCommit implements ChangeFunction {
     private final VersionId write;
     private final HistoryEdit edit;
     private final Terms terms;
+    private final boolean settlesDoubt;
     private final long begunNanos;
 
-    /** Pages that lack the target, although its id lies between theirs. */
-    private final Set<HistoryPage> searched = ConcurrentHashMap.newKeySet();
+    /** Pages that lack a target, although its id lies between theirs. */
+    private final Set<Map.Entry<HistoryPage, VersionId>> searched = ConcurrentHashMap.newKeySet();
 
     /** What follows the last refusal: the outcome for the caller, or the work that clears the way. */
     private volatile Supplier<CompletableFuture<?>> afterRefusal = () -> completedFuture(null);
 
-    HistoryCommit(HistoryWriter writer, RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+    /** The outcome of an attempt that may have been committed. */
+    private volatile @Nullable IndeterminateException doubt;
+
+    /** @param settlesDoubt whether to go on with {@link HistoryEdit#applyInDoubt} if the owners cannot tell what became of an attempt */
+    HistoryCommit(
+            HistoryWriter writer,
+            RegisterKey key,
+            VersionId write,
+            HistoryEdit edit,
+            Terms terms,
+            boolean settlesDoubt) {
+        this.settlesDoubt = settlesDoubt && terms.durability() == Durability.QUORUM;
         this.writer = writer;
         this.key = key;
         this.write = write;
@@ -58,17 +74,31 @@ final class HistoryCommit implements ChangeFunction {
 
     /** Fails with the public exception type of the outcome. */
     CompletableFuture<ChangeResult.Done> run() {
-        return writer.committer
-                .commit(key, write, this, terms)
-                .exceptionallyCompose(Futures.recover(
-                        PreconditionFailedException.class,
-                        refused -> afterRefusal.get().thenCompose(cleared -> runAgain())));
+        return attempt().exceptionallyCompose(Futures.recover(IndeterminateException.class, first -> {
+            doubt = first;
+            return !settlesDoubt || left().isNegative()
+                    ? failedFuture(first)
+                    : attempt()
+                            .exceptionallyCompose(
+                                    Futures.recover(UnavailableException.class, still -> failedFuture(first)));
+        }));
     }
 
-    private CompletableFuture<ChangeResult.Done> runAgain() {
-        return writer.node.loop().nanoTime() - begunNanos < terms.timeout().toNanos()
-                ? run()
-                : failedFuture(unavailable("other writers move them all the time", null));
+    private CompletableFuture<ChangeResult.Done> attempt() {
+        CompletableFuture<ChangeResult.Done> outcome = doubt == null
+                ? writer.committer.commit(key, write, this, terms)
+                : writer.committer.repeat(key, write, this, terms.ballots(), left());
+        return outcome.exceptionallyCompose(Futures.recover(
+                PreconditionFailedException.class,
+                refused -> afterRefusal
+                        .get()
+                        .thenCompose(cleared -> left().isNegative()
+                                ? failedFuture(unavailable("other writers move them all the time", null))
+                                : attempt())));
+    }
+
+    private Duration left() {
+        return terms.timeout().minusNanos(writer.node.loop().nanoTime() - begunNanos);
     }
 
     @Override
@@ -79,16 +109,23 @@ final class HistoryCommit implements ChangeFunction {
     @Override
     public Decision apply(RegisterValue current) {
         History history = History.of(current);
-        Optional<VersionId> target =
-                edit.target(history).filter(name -> history.find(name).isEmpty());
-        Optional<HistoryPage> closed = target.flatMap(name -> history.pages()
-                .filter(page -> page.mayHave(name) && !searched.contains(page))
-                .findFirst());
-        if (closed.isPresent()) {
-            return first(() -> openIfItHas(closed.get(), target.orElseThrow()));
+        Optional<Supplier<CompletableFuture<?>>> preparation = edit.preparation(history);
+        if (preparation.isPresent()) {
+            afterRefusal = preparation.get();
+            return new Refuse("the edit is not prepared");
+        }
+        for (VersionId target : edit.targets(history)) {
+            Optional<HistoryPage> closed = history.pages()
+                    .filter(page -> page.mayHave(target) && !searched.contains(Map.entry(page, target)))
+                    .findFirst();
+            if (closed.isPresent() && history.find(target).isEmpty()) {
+                return first(() -> openIfItHas(closed.get(), target));
+            }
         }
         try {
-            History next = edit.apply(current, history);
+            IndeterminateException earlier = doubt;
+            History next =
+                    earlier == null ? edit.apply(current, history) : edit.applyInDoubt(current, history, earlier);
             return next == history ? new Keep() : decide(current, history, next);
         } catch (KeplerException refusal) {
             afterRefusal = () -> failedFuture(refusal);
@@ -103,7 +140,8 @@ final class HistoryCommit implements ChangeFunction {
         } else if (next.items().get(0) instanceof HistoryPage page) {
             return first(() -> writer.open(key, page, terms.timeout()));
         }
-        byte[] payload = HistoryFormat.toBytes(next, write);
+        long intactSince = before.hasMoreThan(next) ? current.time() : HistoryFormat.intactSince(current);
+        byte[] payload = HistoryFormat.toBytes(next, write, intactSince);
         return payload.length <= HistoryWriter.MOST_BYTES
                 ? new Write(payload, false, token.orElse(0))
                 : first(() -> writer.makeRoom(key, before, terms.timeout()));
@@ -114,7 +152,7 @@ final class HistoryCommit implements ChangeFunction {
                 .read(key, page)
                 .thenCompose(versions -> versions.stream().anyMatch(version -> version.isNamed(name))
                         ? writer.open(key, page, terms.timeout()).thenApply(opened -> true)
-                        : completedFuture(searched.add(page)));
+                        : completedFuture(searched.add(Map.entry(page, name))));
     }
 
     /** This work changes no version. So the edit itself has not happened, however the work fails. */

@@ -1,10 +1,14 @@
 package io.keplerfs.files;
 
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * One change of the versions of a key. It sees only versions that are in no page, so {@link HistoryWriter} opens the page that it
@@ -19,8 +23,23 @@ interface HistoryEdit {
      */
     History apply(RegisterValue current, History history) throws KeplerException;
 
-    /** The {@linkplain StoredVersion#isNamed name} of the older version that this edit changes or removes, if the key has it. */
-    default Optional<VersionId> target(History history) {
+    /**
+     * As {@link #apply}, if an earlier attempt may have been committed and the owners no longer remember it. The history often tells.
+     *
+     * @throws IndeterminateException the doubt, if it does not
+     */
+    default History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+            throws KeplerException {
+        throw doubt;
+    }
+
+    /** The {@linkplain StoredVersion#isNamed names} of the versions that this edit must see, if the key has them. */
+    default List<VersionId> targets(History history) {
+        return List.of();
+    }
+
+    /** Work that must be done before the edit can be applied to this history. */
+    default Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
         return Optional.empty();
     }
 

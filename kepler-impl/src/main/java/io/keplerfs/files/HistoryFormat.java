@@ -19,11 +19,12 @@ import java.util.List;
  * content and of a tombstone.
  *
  * <pre>
- * payload   {@link Summary} of (u8 format = 3 | head | bool has older) | content | list of item
+ * payload   {@link Summary} of (u8 format = 3 | head | bool has older | long intact since) | content | list of item
  * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
  * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
  * item      bool page = false | head | content
- *           bool page = true | uuid upload | chunk | uint its size | uuid lowest | uuid highest | bool has unversioned
+ *           bool page = true | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
+ * range     uuid lowest | uuid highest
  * page      u8 format = 1 | list of (head | content)
  * </pre>
  *
@@ -37,10 +38,13 @@ final class HistoryFormat {
     private HistoryFormat() {}
 
     /** What a listing tells of a key. The version has no content, unless it is a marker. */
-    record Listed(StoredVersion newest, boolean hasOlder) {}
+    record Listed(StoredVersion newest, boolean hasOlder, long intactSince) {}
 
-    /** @param write id of the write that stores the payload */
-    static byte[] toBytes(History history, VersionId write) {
+    /**
+     * @param write id of the write that stores the payload
+     * @param intactSince see {@link #intactSince}
+     */
+    static byte[] toBytes(History history, VersionId write, long intactSince) {
         StoredVersion newest = history.newest().orElseThrow();
         List<History.Item> older = history.items().subList(1, history.items().size());
         VersionId id = newest.id().equals(write) ? VersionId.NONE : newest.id();
@@ -55,10 +59,20 @@ final class HistoryFormat {
             return manifest.writeContent(Summary.begin(manifest.writeSummary(summary)))
                     .toBytes();
         }
-        writeHead(summary, new StoredVersion(id, newest.versioned(), manifest)).bool(!older.isEmpty());
+        writeHead(summary, new StoredVersion(id, newest.versioned(), manifest))
+                .bool(!older.isEmpty())
+                .int64(intactSince);
         return manifest.writeContent(Summary.begin(summary))
                 .list(older, HistoryFormat::writeItem)
                 .toBytes();
+    }
+
+    /** The same value with another manifest for its newest version. */
+    static RegisterValue withManifest(RegisterValue value, Manifest manifest) {
+        History history = read(value);
+        StoredVersion newest = history.newest().orElseThrow();
+        StoredVersion changed = new StoredVersion(newest.id(), newest.versioned(), manifest);
+        return value.withPayload(toBytes(history.replace(newest, List.of(changed)), value.id(), intactSince(value)));
     }
 
     static History read(RegisterValue value) {
@@ -90,14 +104,24 @@ final class HistoryFormat {
         return readSummary(in, in.u8(), value);
     }
 
+    /** The history still has every version that was committed later than this {@linkplain RegisterValue#time time}. */
+    static long intactSince(RegisterValue value) {
+        if (value.absent()) {
+            return value.time();
+        }
+        Listed listed = listed(value);
+        // A put in a bucket that keeps no versions does not know what it replaces.
+        return listed.hasOlder() || listed.newest().versioned() ? listed.intactSince() : value.time();
+    }
+
     private static Listed readSummary(WireReader in, int format, RegisterValue value) {
         if (format == FORMAT) {
-            return new Listed(readHead(in, value.id()), in.bool());
+            return new Listed(readHead(in, value.id()), in.bool(), in.int64());
         } else if (format < 1 || format > FORMAT) {
             throw new MalformedMessageException("manifest format " + format + ", this version reads up to " + FORMAT);
         }
         Manifest manifest = Manifest.readSummary(in, time -> Manifest.readTime(time, format, value));
-        return new Listed(new StoredVersion(value.id(), false, manifest), false);
+        return new Listed(new StoredVersion(value.id(), false, manifest), false, value.time());
     }
 
     static byte[] pageToBytes(List<StoredVersion> versions) {
@@ -122,7 +146,10 @@ final class HistoryFormat {
                     .version(page.upload())
                     .chunk(page.chunk().id())
                     .uint(page.chunk().sizeBytes());
-            out.version(page.lowest()).version(page.highest()).bool(page.hasUnversioned());
+            out.version(page.ids().lowest()).version(page.ids().highest());
+            out.version(page.uploads().lowest())
+                    .version(page.uploads().highest())
+                    .bool(page.hasUnversioned());
         } else {
             writeVersion(out.bool(false), (StoredVersion) item);
         }
@@ -131,8 +158,12 @@ final class HistoryFormat {
     private static History.Item readItem(WireReader in) {
         return in.bool()
                 ? new HistoryPage(
-                        in.version(), new ChunkRef(in.chunk(), in.uint()), in.version(), in.version(), in.bool())
+                        in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool())
                 : readVersion(in);
+    }
+
+    private static HistoryPage.IdRange readRange(WireReader in) {
+        return new HistoryPage.IdRange(in.version(), in.version());
     }
 
     private static WireWriter writeVersion(WireWriter out, StoredVersion version) {

@@ -59,20 +59,15 @@ final class HistoryReader {
                         version -> version.isNamed(name));
     }
 
-    /**
-     * Whether a version or a page in this value needs the upload.
-     *
-     * @param version the only version that can need it, if that is known
-     */
-    CompletableFuture<Boolean> needs(
-            RegisterKey key, RegisterValue value, VersionId upload, Optional<VersionId> version) {
+    /** Whether a version or a page in this value needs the upload. */
+    CompletableFuture<Boolean> needs(RegisterKey key, RegisterValue value, VersionId upload) {
         History history = History.of(value);
         Predicate<History.Item> isOfUpload = item -> item.manifest().upload().equals(upload);
         if (history.items().stream().anyMatch(isOfUpload)) {
             return completedFuture(true);
         }
         Stream<HistoryPage> candidates =
-                history.pages().filter(page -> version.map(page::mayHave).orElse(true));
+                history.pages().filter(page -> page.uploads().covers(upload));
         return search(key, candidates.iterator(), isOfUpload).thenApply(Optional::isPresent);
     }
 

@@ -8,7 +8,6 @@ import io.keplerfs.Durability;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.files.ManifestCommitter.Terms;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.BallotWindow;
@@ -20,10 +19,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -50,51 +46,47 @@ final class HistoryWriter {
     final HistoryReader reader;
     private final RunningUploads uploads;
 
-    /** The end of the last edit of each key that has one running. */
-    private final Map<RegisterKey, CompletableFuture<Void>> lastEdits = new ConcurrentHashMap<>();
+    private final WriteTurns turns;
 
     HistoryWriter(NodeContext node, ManifestCommitter committer, HistoryReader reader, RunningUploads uploads) {
         this.node = node;
         this.committer = committer;
         this.reader = reader;
         this.uploads = uploads;
+        this.turns = new WriteTurns(node.loop());
     }
 
     /** Commits at once. Fails with the public exception type of the outcome. */
     CompletableFuture<ChangeResult.Done> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        return new HistoryCommit(this, key, write, edit, terms).run();
+        return new HistoryCommit(this, key, write, edit, terms, false).run();
+    }
+
+    /** Commits after this node's earlier edits of the key. */
+    CompletableFuture<ChangeResult.Done> commitInTurn(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        return turns.take(
+                key,
+                terms.timeout(),
+                new HistoryCommit(this, key, write, edit, terms, true)::run,
+                done -> completedFuture(null));
     }
 
     /**
-     * Commits after this node's earlier edits of the key. Each edit builds on the one before, so hundreds at once would only refuse
-     * each other's ballots.
+     * Commits a put or a delete in its turn, and trims the register. A removal does not trim, because a caller that removes old versions
+     * one by one would open each page again and again.
      */
-    CompletableFuture<ChangeResult.Done> commitInTurn(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        CompletableFuture<Void> turn = Objects.requireNonNullElse(lastEdits.put(key, ended), completedFuture(null));
-        long begunNanos = node.loop().nanoTime();
-        CompletableFuture<ChangeResult.Done> done = turn.thenComposeAsync(
-                mine -> node.loop().nanoTime() - begunNanos < terms.timeout().toNanos()
-                        ? commit(key, write, edit, terms)
-                        : failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(key)
-                                + " wait on this node. Nothing was changed")),
-                node.loop()::execute);
-        done.thenCompose(committed -> trim(key, write, committed.value(), terms.timeout()))
-                .whenComplete((trimmed, failure) -> {
-                    lastEdits.remove(key, ended);
-                    ended.complete(null);
-                });
-        return done;
+    CompletableFuture<ChangeResult.Done> add(NewVersion edit, Terms terms) {
+        HistoryCommit commit = new HistoryCommit(this, edit.key, edit.id, edit, terms, true);
+        return turns.take(
+                edit.key, terms.timeout(), commit::run, done -> trim(edit.key, done.value(), terms.timeout()));
     }
 
-    /** Only a new version does this. A caller that removes old versions one by one would open each page again and again. */
-    private CompletableFuture<Void> trim(RegisterKey key, VersionId write, RegisterValue value, Duration timeout) {
+    /** Moves older versions into a page if the register has too many. Never fails. */
+    CompletableFuture<Void> trim(RegisterKey key, RegisterValue value, Duration timeout) {
         if (value.absent() || value.payload().length <= MOST_OLDER_BYTES) {
             return completedFuture(null);
         }
         History history = History.of(value);
-        if (!history.items().get(0).id().equals(write)
-                || history.versions().skip(1).mapToInt(HistoryFormat::sizeOf).sum() <= MOST_OLDER_BYTES) {
+        if (history.versions().skip(1).mapToInt(HistoryFormat::sizeOf).sum() <= MOST_OLDER_BYTES) {
             return completedFuture(null);
         }
         return makeRoom(key, history, timeout).exceptionally(failure -> {

@@ -89,7 +89,7 @@ record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader vers
         // A page of one file must not pass a long row of markers one by one.
         int most = record.keepsVersions() ? Math.max(limit, BATCH) : limit;
         return consistency == Consistency.LOCAL
-                ? node.read(tables -> local(tables, bucket, record, fold, after, most))
+                ? node.read(tables -> local(tables, bucket, record, fold, after, Math.min(most, BATCH)))
                 : node.list(bucket, record.shards(), fold, after, most, false, PutOptions.DEFAULT_TIMEOUT);
     }
 

@@ -155,7 +155,7 @@ record Manifest(
     /** The payload of a register that has only this version, under the id of its write. */
     byte[] toBytes() {
         return HistoryFormat.toBytes(
-                new History(List.of(new StoredVersion(VersionId.NONE, false, this))), VersionId.NONE);
+                new History(List.of(new StoredVersion(VersionId.NONE, false, this))), VersionId.NONE, 0);
     }
 
     WireWriter writeSummary(WireWriter out) {
@@ -202,6 +202,10 @@ record Manifest(
     static Manifest bare(VersionId upload, long sizeBytes, OptionalLong token, WriteTime written, Content content) {
         return new Manifest(
                 upload, sizeBytes, token, written, FileInfo.DEFAULT_CONTENT_TYPE, Map.of(), Notes.NONE, content);
+    }
+
+    static Manifest marker(VersionId delete, WriteTime written) {
+        return bare(delete, 0, OptionalLong.empty(), written, new Marker());
     }
 
     /** Whether the content is in chunks, which references keep alive. */

@@ -58,8 +58,13 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
     /** Commits a write that any number of nodes may have committed before, however long ago. The change must recognise that. */
     CompletableFuture<ChangeResult.Done> repeat(
             RegisterKey key, VersionId version, ChangeFunction change, Duration timeout) {
+        return repeat(key, version, change, BallotWindow.ANY, timeout);
+    }
+
+    CompletableFuture<ChangeResult.Done> repeat(
+            RegisterKey key, VersionId version, ChangeFunction change, BallotWindow ballots, Duration timeout) {
         return node.registers()
-                .repeat(key, version, change, BallotWindow.ANY, timeout)
+                .repeat(key, version, change, ballots, timeout)
                 .thenCompose(outcome -> finish(key, version, outcome));
     }
 

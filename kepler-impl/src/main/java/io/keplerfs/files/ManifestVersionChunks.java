@@ -1,47 +1,69 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.GetOptions;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.repair.VersionChunks;
-import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.wire.MalformedMessageException;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Lists the chunks of files and of the losers of conflicts, from their manifests. Thread-safe. */
-record ManifestVersionChunks(NodeContext node) implements VersionChunks {
+record ManifestVersionChunks(NodeContext node, HistoryReader pages) implements VersionChunks {
 
     private static final Logger log = LoggerFactory.getLogger(ManifestVersionChunks.class);
 
     @Override
-    public Optional<Version> of(RegisterRow row) {
+    public List<Version> of(RegisterRow row) {
         RegisterKey key = row.key();
         try {
             RegisterValue value = RegisterValue.decode(row.value());
-            return ChunkedVersion.in(key, value).stream().findFirst().map(version -> {
-                ChunkOffsets offsets = new ChunkOffsets(node, version.manifest(), version.pin(), GetOptions.defaults());
-                return new Version(
-                        version.pin(),
-                        value.millis(),
-                        version.manifest().sizeBytes(),
-                        offsets.parts(),
-                        offsets::part,
-                        () -> isCurrent(key, version.pin()));
-            });
+            return ChunkedVersion.in(key, value).stream()
+                    .map(version -> describe(key, value, version))
+                    .toList();
         } catch (MalformedMessageException unreadable) {
             log.warn("{} cannot be read here, so its chunks are not audited: {}", key, unreadable.getMessage());
-            return Optional.empty();
+            return List.of();
         }
     }
 
-    private CompletableFuture<Boolean> isCurrent(RegisterKey key, Pin pin) {
+    private Version describe(RegisterKey key, RegisterValue value, ChunkedVersion version) {
+        ChunkOffsets offsets = new ChunkOffsets(node, version.manifest(), version.pin(), GetOptions.defaults());
+        // The time of the value would keep all versions of a busy key young for ever.
+        long writtenMillis = version.isLoser() || version.id().equals(value.id())
+                ? value.millis()
+                : version.manifest().written().clusterMillis();
+        return new Version(
+                version.pin(),
+                writtenMillis,
+                version.manifest().sizeBytes(),
+                offsets.parts(),
+                offsets::part,
+                () -> isKept(key, version),
+                () -> version.item() instanceof HistoryPage page
+                        ? within(key, value, page)
+                        : completedFuture(List.of()));
+    }
+
+    private CompletableFuture<List<Version>> within(RegisterKey key, RegisterValue value, HistoryPage page) {
+        return pages.read(key, page)
+                .thenApply(versions -> versions.stream()
+                        .filter(version -> version.manifest().hasChunks())
+                        .map(version -> describe(key, value, new ChunkedVersion(key, version, false)))
+                        .toList());
+    }
+
+    private CompletableFuture<Boolean> isKept(RegisterKey key, ChunkedVersion version) {
         return node.readRegister(key)
-                .thenApply(found -> ChunkedVersion.in(key, found.value()).stream()
-                        .map(ChunkedVersion::pin)
-                        .anyMatch(pin::equals));
+                .thenCompose(found -> version.isLoser()
+                        ? completedFuture(ChunkedVersion.in(key, found.value()).stream()
+                                .map(ChunkedVersion::pin)
+                                .anyMatch(version.pin()::equals))
+                        : pages.needs(key, found.value(), version.pin().upload()));
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
@@ -10,6 +11,8 @@ import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * The edit of a put or a delete. What becomes of the current version depends on the versioning of the bucket, as this node knows it
@@ -23,11 +26,18 @@ import java.util.OptionalLong;
  */
 final class NewVersion implements HistoryEdit {
     private final BucketCatalog buckets;
+    private final Loop loop;
     private final Holds holds;
     final RegisterKey key;
     final VersionId id;
     private final Manifest manifest;
     private final WriteCondition condition;
+    /** Until when an outdated record of the bucket counts, because no newer one could be read. */
+    private volatile long excusedUntilNanos;
+
+    /** The time of the value that the first attempt was built on. */
+    private volatile OptionalLong firstBaseTime = OptionalLong.empty();
+
     private volatile boolean versioned;
     private volatile Optional<Boolean> existed = Optional.empty();
 
@@ -40,6 +50,8 @@ final class NewVersion implements HistoryEdit {
             Manifest manifest,
             WriteCondition condition) {
         this.buckets = buckets;
+        this.loop = loop;
+        this.excusedUntilNanos = loop.nanoTime();
         this.holds = new Holds(loop, key);
         this.key = key;
         this.id = id;
@@ -54,12 +66,27 @@ final class NewVersion implements HistoryEdit {
      */
     @Override
     public boolean isBlind() {
-        return condition.isNone() && !isDelete() && buckets.surelyKeepsNoVersions(key.bucket());
+        return condition.isNone()
+                && !isDelete()
+                && buckets.isFresh(key.bucket())
+                && !buckets.known(key.bucket()).keepsVersions();
     }
 
+    /** A request can arrive so long after its repetition that its version is in a page by then. */
     @Override
-    public Optional<VersionId> target(History history) {
-        return versioning(history) == Versioning.ON ? Optional.empty() : Optional.of(VersionId.NONE);
+    public List<VersionId> targets(History history) {
+        return versioning(history) == Versioning.ON ? List.of(id) : List.of(id, VersionId.NONE);
+    }
+
+    /** This node may have been paused or cut off since it read the bucket, and versioning may be on by now. */
+    @Override
+    public Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
+        boolean replaces = versioning(history) != Versioning.ON && history.hasUnversioned();
+        if (!replaces || buckets.isFresh(key.bucket()) || loop.nanoTime() - excusedUntilNanos < 0) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> buckets.require(key.bucket(), BucketCatalog.CHECK_TIMEOUT)
+                .thenRun(() -> excusedUntilNanos = loop.nanoTime() + BucketCatalog.CACHE_TIME.toNanos()));
     }
 
     @Override
@@ -70,16 +97,21 @@ final class NewVersion implements HistoryEdit {
     /** A delete writes even if there is no file, because a fast write of it may not have been delivered yet. */
     @Override
     public History apply(RegisterValue current, History history) throws KeplerException {
+        if (firstBaseTime.isEmpty()) {
+            firstBaseTime = OptionalLong.of(current.time());
+        }
         Holds.requireAllowed(buckets.known(key.bucket()), manifest.notes());
         Versioning versioning = versioning(history);
-        if (versioning != Versioning.OFF && history.find(id).isPresent()) {
+        Optional<StoredVersion> earlier = history.find(id);
+        if (earlier.isPresent()) {
+            versioned = earlier.get().versioned();
             return history;
         }
         Optional<StoredVersion> file = history.newest().filter(newest -> !newest.isMarker());
         condition.check(key, current, file);
         versioned = versioning == Versioning.ON;
         existed = Optional.of(file.isPresent());
-        Optional<StoredVersion> replaced = target(history).flatMap(history::find);
+        Optional<StoredVersion> replaced = versioned ? Optional.empty() : history.find(VersionId.NONE);
         if (replaced.isPresent()) {
             holds.checkRemoval(replaced.get(), false);
         }
@@ -87,6 +119,16 @@ final class NewVersion implements HistoryEdit {
         return isDelete() && versioning == Versioning.OFF
                 ? new History(List.of())
                 : history.with(new StoredVersion(id, versioned, manifest.withToken(token)));
+    }
+
+    /** A version that is missing has never been there, unless a version was removed since the first attempt. */
+    @Override
+    public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+            throws KeplerException {
+        if (history.find(id).isEmpty() && HistoryFormat.intactSince(current) > firstBaseTime.orElse(0)) {
+            throw doubt;
+        }
+        return apply(current, history);
     }
 
     /** The history can prove that this node's record of the bucket is outdated. */

@@ -10,7 +10,6 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -46,14 +45,14 @@ record RegisterUploadNeedCheck(
     }
 
     private CompletableFuture<Boolean> uses(RegisterKey key, RegisterValue current, VersionId upload) {
-        return history.needs(key, current, upload, Optional.empty())
+        return history.needs(key, current, upload)
                 .thenCompose(needed -> needed ? completedFuture(true) : conflicts.keepsUpload(key, upload));
     }
 
     /** Most uploads are needed, and a read proves that without an fsync. */
     private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
         return node.readRegister(key)
-                .thenCompose(found -> history.needs(key, found.value(), upload, Optional.empty()))
+                .thenCompose(found -> history.needs(key, found.value(), upload))
                 .thenCompose(needed -> needed ? completedFuture(Verdict.NEEDED) : resolve(key, upload));
     }
 

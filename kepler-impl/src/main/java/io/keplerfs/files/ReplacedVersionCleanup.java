@@ -122,7 +122,7 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
 
         private CompletableFuture<Void> conclude(RegisterValue current, Set<NodeId> holders) {
             return services.historyReader
-                    .needs(task.file(), current, task.upload(), Optional.of(task.version()))
+                    .needs(task.file(), current, task.upload())
                     .thenCompose(needed -> needed
                             ? node.chunkHandoff().references().confirm(task.upload(), holders)
                             : release(holders));

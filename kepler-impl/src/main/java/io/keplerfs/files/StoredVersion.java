@@ -25,6 +25,13 @@ record StoredVersion(VersionId id, boolean versioned, Manifest manifest) impleme
         return newest(value).filter(version -> !version.isMarker());
     }
 
+    /** The id of the newest version, which differs from that of the value after a change of notes. For a tombstone, its own. */
+    static VersionId idOf(RegisterValue value) {
+        return value.absent()
+                ? value.id()
+                : HistoryFormat.listed(value).newest().id();
+    }
+
     /** Whether a caller means this version. {@link VersionId#NONE} names the one that is not versioned. */
     boolean isNamed(VersionId name) {
         return name.equals(VersionId.NONE) ? !versioned : name.equals(id);

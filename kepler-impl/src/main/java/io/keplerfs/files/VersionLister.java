@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
@@ -35,6 +36,10 @@ final class VersionLister {
     private final ListOptions options;
     private final Fold fold;
     private final List<FileVersion> versions = new ArrayList<>();
+
+    /** The files of {@link #versions}, and of the first version for which the page had no room. */
+    private final List<FileInfo> offered = new ArrayList<>();
+
     private final List<String> prefixes = new ArrayList<>();
     private Optional<String> last = Optional.empty();
     private Optional<VersionId> lastVersion = Optional.empty();
@@ -58,33 +63,64 @@ final class VersionLister {
                 && fold.of(after).isEmpty();
         CompletableFuture<Void> rest = withinKey ? addOlder(after, afterVersion.orElseThrow()) : completedFuture(null);
         return rest.thenCompose(added -> addKeys(after.startsWith(fold.prefix()) ? fold.beyond(after) : after))
-                .thenApply(full -> overflowed
-                        ? new VersionPage(versions, prefixes, last, lastVersion)
-                        : new VersionPage(versions, prefixes, Optional.empty(), Optional.empty()));
+                .thenApply(full -> page());
     }
 
+    /**
+     * The caller may remove the last version before it asks for the next page, which then begins at the first lower id. Writes that
+     * overlap are not in the order of their ids. So a page ends a little earlier if the next version has a higher id.
+     */
+    private VersionPage page() {
+        if (!overflowed) {
+            return new VersionPage(versions, prefixes, Optional.empty(), Optional.empty());
+        }
+        int end = versions.size();
+        while (end > 0 && end < offered.size() && rises(offered.get(end - 1), offered.get(end))) {
+            end--;
+        }
+        if (end == versions.size()
+                || end == 0
+                || !offered.get(end - 1).key().equals(offered.get(end).key())) {
+            return new VersionPage(versions, prefixes, last, lastVersion);
+        }
+        return new VersionPage(
+                versions.subList(0, end),
+                prefixes,
+                last,
+                Optional.of(offered.get(end - 1).version()));
+    }
+
+    private static boolean rises(FileInfo one, FileInfo next) {
+        return one.key().equals(next.key()) && one.version().compareTo(next.version()) < 0;
+    }
+
+    /** Adds the versions behind this one. If it is gone, those from the first lower id on. No page before that place is read. */
     private CompletableFuture<Void> addOlder(String key, VersionId name) {
         RegisterKey register = record.registerOf(bucket, key);
         return read(register)
                 .thenCompose(history -> services.historyReader
                         .find(register, history, name)
                         .thenCompose(found -> {
-                            // A caller that removes each page before it asks for the next one names a version that is
-                            // gone.
-                            Predicate<StoredVersion> isOlder =
-                                    version -> name.equals(VersionId.NONE) || !isAfter(version, name);
-                            AtomicBoolean passed = new AtomicBoolean();
-                            Predicate<StoredVersion> follows =
-                                    version -> passed.getAndSet(passed.get() || version.isNamed(name));
-                            return addHistory(register, history, found.isPresent() ? follows : isOlder);
+                            if (found.isEmpty() && name.equals(VersionId.NONE)) {
+                                return addHistory(register, history, page -> true, version -> true);
+                            }
+                            AtomicBoolean begun = new AtomicBoolean();
+                            Predicate<VersionId> begins = id -> begun.get() || id.compareTo(name) < 0;
+                            return found.isPresent()
+                                    ? addHistory(
+                                            register,
+                                            history,
+                                            page -> begun.get() || page.mayHave(name),
+                                            version -> begun.getAndSet(begun.get() || version.isNamed(name)))
+                                    : addHistory(
+                                            register,
+                                            history,
+                                            page -> begins.test(page.ids().lowest()),
+                                            version -> {
+                                                begun.set(begins.test(version.id()));
+                                                return begun.get();
+                                            });
                         }));
-    }
-
-    /** Ids are made a moment before their commit. If in doubt, a version is listed twice rather than left out. */
-    private static boolean isAfter(StoredVersion version, VersionId gone) {
-        long margin = TIMEOUT.multipliedBy(2).toMillis();
-        return version.id().notBeforeMillis().orElse(0) - margin
-                > gone.notBeforeMillis().orElse(Long.MAX_VALUE);
     }
 
     private CompletableFuture<Void> addKeys(String after) {
@@ -114,18 +150,21 @@ final class VersionLister {
         HistoryFormat.Listed listed = HistoryFormat.listed(entry.value());
         CompletableFuture<History> history =
                 listed.hasOlder() ? read(register) : completedFuture(new History(List.of(listed.newest())));
-        return () -> history.thenCompose(found -> addHistory(register, found, version -> true));
+        return () -> history.thenCompose(found -> addHistory(register, found, page -> true, version -> true));
     }
 
     private CompletableFuture<History> read(RegisterKey register) {
         return services.versions.newest(register, TIMEOUT).thenApply(History::of);
     }
 
-    private CompletableFuture<Void> addHistory(RegisterKey key, History history, Predicate<StoredVersion> wanted) {
+    private CompletableFuture<Void> addHistory(
+            RegisterKey key, History history, Predicate<HistoryPage> needed, Predicate<StoredVersion> wanted) {
         return node.forEach(history.items(), item -> {
             CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
                     ? completedFuture(List.of(version))
-                    : overflowed ? completedFuture(List.of()) : services.historyReader.read(key, (HistoryPage) item);
+                    : overflowed || !needed.test((HistoryPage) item)
+                            ? completedFuture(List.of())
+                            : services.historyReader.read(key, (HistoryPage) item);
             return some.thenAccept(found -> found.stream()
                     .filter(wanted)
                     .forEachOrdered(version ->
@@ -134,6 +173,9 @@ final class VersionLister {
     }
 
     private void add(FileVersion version) {
+        if (!overflowed) {
+            offered.add(version.file());
+        }
         if (takes(version.file().key(), Optional.of(version.file().version()))) {
             versions.add(version);
             weight += ListingPageBuilder.weight(version.file());

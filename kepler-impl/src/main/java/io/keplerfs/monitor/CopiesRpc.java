@@ -55,8 +55,12 @@ public final class CopiesRpc {
     private final Rpc rpc;
     private final Store store;
 
-    /** Must be called before any message can arrive. */
-    public CopiesRpc(Loop loop, Rpc rpc, Store store) {
+    /**
+     * Must be called before any message can arrive.
+     *
+     * @param versionOf tells the id of the newest version in the value of a file's register
+     */
+    public CopiesRpc(Loop loop, Rpc rpc, Store store, Function<RegisterValue, VersionId> versionOf) {
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
@@ -66,9 +70,8 @@ public final class CopiesRpc {
             answer(
                     responder,
                     tables -> new WireWriter()
-                            .version(RegisterValue.decode(
-                                            tables.register(register).value())
-                                    .id()));
+                            .version(versionOf.apply(RegisterValue.decode(
+                                    tables.register(register).value()))));
         });
     }
 

@@ -66,7 +66,7 @@ final class NodeMonitor implements ClusterMonitor {
         this.cluster = cluster;
         this.traffic = rpc.traffic();
         this.reports = new NodeReportRpc(loop, rpc, environment.store(), reporter);
-        this.copies = new CopiesRpc(loop, rpc, environment.store());
+        this.copies = new CopiesRpc(loop, rpc, environment.store(), EmbeddedCluster::versionIn);
         this.log = new EventLog(new EventLog.Subject(rpc.self(), label), loop::wallMillis);
         this.lastView = views.ownership().map(Ownership::newest);
     }

@@ -42,6 +42,9 @@ final class Listing {
 
     private static final int LEAST_ROWS = 32;
 
+    /** A page ends early at so many bytes of payloads. A thousand summaries with notes could be 36 MB. */
+    private static final int FULL_BYTES = 4 << 20;
+
     /** @param deadline on the nanosecond clock of the loop */
     record Task(String bucket, int shardCount, Fold fold, int limit, boolean withPayload, long deadline) {}
 
@@ -52,6 +55,7 @@ final class Listing {
     private final CompletableFuture<ListResult> result = new CompletableFuture<>();
     private String after;
     private int attempts;
+    private int bytes;
     private boolean foldsNow = true;
     private String problem = "";
 
@@ -115,6 +119,10 @@ final class Listing {
         return ownerSets.sets().stream()
                 .anyMatch(set -> set.contains(candidate)
                         && set.stream().filter(chosen::contains).count() < Ring.majority(set.size()));
+    }
+
+    private boolean isFull() {
+        return entries.size() == task.limit() || bytes >= FULL_BYTES;
     }
 
     private void retryLater(String why) {
@@ -259,11 +267,12 @@ final class Listing {
                 }
                 boolean alreadyShown = !key.folder.isEmpty() && key.folder.equals(shown);
                 if (key.isLive() && !alreadyShown) {
-                    if (entries.size() == task.limit()) {
+                    if (isFull()) {
                         result.complete(new ListResult(entries, true));
                         return;
                     }
                     entries.add(key.entry());
+                    bytes += key.newest.value().length;
                     shown = key.folder;
                     deletedFolder = null;
                 } else if (!key.folder.isEmpty() && !alreadyShown && deletedFolder == null) {
@@ -279,7 +288,7 @@ final class Listing {
         }
 
         private void continueFrom(@Nullable String from, boolean foldsNext) {
-            if (from == null || entries.size() == task.limit()) {
+            if (from == null || isFull()) {
                 result.complete(new ListResult(entries, from != null));
             } else {
                 after = from;

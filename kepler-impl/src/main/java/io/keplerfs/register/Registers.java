@@ -233,7 +233,7 @@ public final class Registers {
      * @param shardCount number of shards of the bucket
      * @param fold a folder is one entry, which has one of its keys and nothing else
      * @param after only keys above it in byte order, empty from the start
-     * @param limit most entries of the page
+     * @param limit most entries of the page. A page of large entries has fewer
      * @param withPayload whether the entries carry their whole payloads, or each only its {@link Summary}
      */
     public CompletableFuture<ListResult> list(

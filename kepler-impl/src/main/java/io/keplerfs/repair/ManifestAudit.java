@@ -1,5 +1,7 @@
 package io.keplerfs.repair;
 
+import com.google.common.collect.Lists;
+import io.keplerfs.loop.Futures;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
@@ -86,13 +88,12 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
         List<VersionChunks.Version> versions = new ArrayList<>();
         for (RegisterRow row : rows) {
             if (row.live() && isOwnTurn(row.key(), view, week)) {
-                versionChunks
-                        .of(row)
+                versionChunks.of(row).stream()
                         .filter(version -> version.writtenMillis() <= youngest)
-                        .ifPresent(versions::add);
+                        .forEach(versions::add);
             }
             // A file with index chunks ends its batch, because it alone may need a hint for each of very many chunks.
-            if (versions.size() == BATCH || versions.stream().anyMatch(version -> version.parts() > 1)) {
+            if (versions.size() >= BATCH || versions.stream().anyMatch(version -> version.parts() > 1)) {
                 return new Batch(versions, row.key());
             }
         }
@@ -107,14 +108,9 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     }
 
     private CompletableFuture<Void> audit(Batch batch, View view, Round round) {
-        CompletableFuture<Integer> all = batch.versions().stream()
-                .map(version -> new VersionAudit(node, rpc, version, view).run())
-                .reduce(CompletableFuture.completedFuture(0), (one, other) -> one.thenCombine(other, Integer::sum));
-        long bytes = batch.versions().stream()
-                .mapToLong(VersionChunks.Version::sizeBytes)
-                .sum();
-        return loop.onLoop(all).thenAccept(found -> {
-            round.passed(batch.last(), batch.versions().size(), bytes, found);
+        Tally tally = new Tally();
+        return loop.onLoop(auditAll(batch.versions(), view, tally)).thenRun(() -> {
+            round.passed(batch.last(), tally.versions, tally.bytes, tally.found);
             if (batch.last() == null) {
                 round.end();
                 log.info(
@@ -122,9 +118,47 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
                         round.items,
                         round.bytes,
                         round.found);
-            } else if (bytes > 0) {
+            } else if (tally.bytes > 0) {
                 save();
             }
+        });
+    }
+
+    /** What one batch has covered. */
+    private static final class Tally {
+        int versions;
+        long bytes;
+        int found;
+    }
+
+    /** One key can have any number of versions. So they are audited some at a time, and one page after the other. */
+    private CompletableFuture<Void> auditAll(List<VersionChunks.Version> versions, View view, Tally tally) {
+        return loop.forEach(
+                Lists.partition(versions, BATCH),
+                some -> loop.elapsed(tally.versions == 0 ? Duration.ZERO : PAUSE)
+                        .thenCompose(paused -> Futures.all(some, version -> auditOne(version, view, tally)))
+                        .thenCompose(audited -> loop.forEach(
+                                some,
+                                version -> within(version, tally).thenCompose(older -> auditAll(older, view, tally)))));
+    }
+
+    private CompletableFuture<Void> auditOne(VersionChunks.Version version, View view, Tally tally) {
+        return loop.onLoop(new VersionAudit(node, rpc, version, view).run()).thenAccept(found -> {
+            tally.versions++;
+            tally.bytes += version.sizeBytes();
+            tally.found += found;
+        });
+    }
+
+    private CompletableFuture<List<VersionChunks.Version>> within(VersionChunks.Version page, Tally tally) {
+        return loop.onLoop(page.within().get()).exceptionally(failure -> {
+            log.warn(
+                    "audit: older versions of {}/{} cannot be read now; they are checked in the next round: {}",
+                    page.pin().bucket(),
+                    page.pin().key(),
+                    failure.toString());
+            tally.found++;
+            return List.of();
         });
     }
 

@@ -4,7 +4,6 @@ import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterRow;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -19,6 +18,7 @@ public interface VersionChunks {
      * @param parts number of parts in which its chunks are listed, at least one
      * @param part reads the chunks of one part, from 0. Fails if they are listed in a chunk that cannot be read now
      * @param isCurrent asks a majority whether the register still holds this version. Fails if that is not known now
+     * @param within reads the versions in chunks that a page holds, and is empty for any other version. Fails like a part
      */
     record Version(
             Pin pin,
@@ -26,8 +26,9 @@ public interface VersionChunks {
             long sizeBytes,
             int parts,
             IntFunction<CompletableFuture<List<ChunkRef>>> part,
-            Supplier<CompletableFuture<Boolean>> isCurrent) {}
+            Supplier<CompletableFuture<Boolean>> isCurrent,
+            Supplier<CompletableFuture<List<Version>>> within) {}
 
-    /** The version in this row. Empty if it is not stored in chunks. */
-    Optional<Version> of(RegisterRow row);
+    /** The versions in this row that are stored in chunks. A page of older versions counts as one. */
+    List<Version> of(RegisterRow row);
 }

@@ -97,6 +97,8 @@ class FastWriteStoriesTest {
         VirtualCluster cluster = new VirtualCluster(3);
         cluster.await(cluster.putLater(1, "deleted", content(1), FAST));
         cluster.delete(1, "deleted");
+        // A delivery begins with a prepare, and a plain put does not.
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.PREPARE ? 50 : 0);
         cluster.await(cluster.putLater(1, "replaced", content(2), FAST));
         cluster.put(1, "replaced", new byte[5]);
 

@@ -136,8 +136,8 @@ class ManifestTest {
                 }
             }
         }
-        assertThatThrownBy(() -> Manifest.of(value(new byte[] {3}, false)))
+        assertThatThrownBy(() -> Manifest.of(value(new byte[] {4}, false)))
                 .isInstanceOf(MalformedMessageException.class)
-                .hasMessageContaining("format 3");
+                .hasMessageContaining("format 4");
     }
 }

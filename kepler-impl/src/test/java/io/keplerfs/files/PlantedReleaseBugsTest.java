@@ -12,12 +12,12 @@ class PlantedReleaseBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
             files/ReplacedVersionCleanup; decided ||; true ||; ChunkLifeCycleTest#aVersionThatIsCommittedAfterAnOwnerHasReplacedItKeepsItsChunks
-            files/ReplacedVersionCleanup; Manifest.isOf(current, task.upload()); false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
+            files/ReplacedVersionCleanup; needed -> needed; needed -> false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
             files/ReplacedVersionCleanup; return dropped; return false; FastWriteStoriesTest#theChunksOfADroppedConflictAreCollectedWithinHours
             files/ConflictStore; Manifest.isOf(record.loser(), upload); false; ReleaseTest#theLoserOfAConflictIsKeptWhileItsOnlyCopyIsAway
-            files/ChunkedPut; mayAppear = true; mayAppear = false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
-            files/ChunkedPut; failed &&; false &&; ReleaseTest#aCommitInDoubtThatNeverAppearsIsReleasedSoon
-            files/ChunkedPut; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentGetsItsChunkFromTheQueue
+            files/UploadCommit; else if (mayAppear); else if (mayAppear = false); ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
+            files/UploadCommit; else if (mayAppear); else if (false); ReleaseTest#aCommitInDoubtThatNeverAppearsIsReleasedSoon
+            files/UploadCommit; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentGetsItsChunkFromTheQueue
             files/Upload; write.awaited().isDone(); true; OperationCostTest#aPutWritesNoHintForAnOwnerThatIsALittleSlower
             replication/UploadReferences; released == 0; false; LatePinTest#aPinThatArrivesAfterItsOnlyUnpinLeavesNothingForEver
             repair/VersionAudit; current ? answered; false ? answered; ReleaseTest#theWalkRenewsTheReferencesOfACurrentVersion

@@ -159,6 +159,18 @@ final class VirtualCluster {
         return nodes.get(number - 1);
     }
 
+    /** Cuts a node off from all others, until the network heals. */
+    void isolate(int number) {
+        NodeId alone = node(number).id();
+        nodes.stream()
+                .map(VirtualNode::id)
+                .filter(other -> !other.equals(alone))
+                .forEach(other -> {
+                    network.cut(alone, other);
+                    network.cut(other, alone);
+                });
+    }
+
     void pass(Duration time) {
         loop.runUntil(() -> false, time);
     }

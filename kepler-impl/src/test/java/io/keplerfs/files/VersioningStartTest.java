@@ -1,0 +1,99 @@
+package io.keplerfs.files;
+
+import static io.keplerfs.files.VirtualCluster.HOUR;
+import static io.keplerfs.files.VirtualCluster.content;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.sim.SimNetwork.Courier;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Turns versioning on while a node writes under the old settings. Runs whole nodes under virtual time. */
+class VersioningStartTest {
+
+    private static final byte[] SMALL = {1, 2, 3};
+
+    private final VirtualCluster cluster = new VirtualCluster(3);
+    private final VersionedBucket bucket = new VersionedBucket(cluster);
+    private final VersionId first = cluster.put(3, "a", content(1)).version();
+
+    @Test
+    void aNodeThatWasCutOffReplacesNothing() {
+        cluster.isolate(3);
+        bucket.set(Versioning.ON);
+        VersionId second = cluster.put(1, "b", SMALL).version();
+        cluster.network.heal();
+
+        VersionId third = cluster.put(3, "b", SMALL).version();
+        VersionId fourth = cluster.put(3, "a", SMALL).version();
+
+        assertThat(bucket.ids("")).containsExactly(fourth, first, third, second);
+    }
+
+    @Test
+    void aPutThatWaitedForItsOwnersMeanwhileReplacesNothing() {
+        NodeId cutOff = cluster.node(3).id();
+        cluster.network.courier((from, to, kind) -> from.equals(cutOff) != to.equals(cutOff) ? Courier.LOST : 0);
+        CompletableFuture<Boolean> waiting = bucket.at(3).deleteAsync("a", DeleteOptions.defaults());
+        bucket.set(Versioning.ON);
+        cluster.network.courier((from, to, kind) -> 0);
+
+        cluster.await(waiting);
+
+        assertThat(bucket.ids("a")).hasSize(2).endsWith(first);
+    }
+
+    @Test
+    void aLongUploadReplacesNothing() {
+        cluster.node(3).readDelay = Duration.ofSeconds(5);
+        CompletableFuture<FileInfo> upload = cluster.putLater(3, "a", content(2));
+        cluster.pass(Duration.ofSeconds(6));
+        bucket.set(Versioning.ON);
+
+        VersionId last = cluster.await(upload).version();
+
+        assertThat(bucket.ids("a")).containsExactly(last, first);
+    }
+
+    @Test
+    void anEarlierPutWithAHigherBallotReplacesNoLaterVersion() {
+        VirtualNode ahead = cluster.node(3);
+        ahead.process.time().advanceTo(ahead.process.time().millis() + 900);
+        cluster.network.courier((from, to, kind) -> from.equals(ahead.id()) && kind == MessageKind.ACCEPT ? 500 : 0);
+        CompletableFuture<FileInfo> slow = bucket.at(3).putAsync("b", SMALL, PutOptions.defaults());
+        cluster.pass(Duration.ofMillis(10));
+        bucket.set(Versioning.ON);
+        VersionId versioned = cluster.put(1, "b", SMALL).version();
+
+        cluster.await(slow);
+
+        assertThat(bucket.ids("b")).contains(versioned);
+    }
+
+    @Test
+    void aFastWriteOfANodeThatWasCutOffBecomesOneMoreVersion() {
+        cluster.isolate(3);
+        bucket.set(Versioning.ON);
+        PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+        VersionId late =
+                cluster.await(cluster.putLater(3, "a", content(2), fast)).version();
+        cluster.network.heal();
+        cluster.pass(HOUR.multipliedBy(3));
+
+        assertThat(bucket.ids("a")).containsExactly(late, first);
+        assertThat(bucket.get("a", first)).isEqualTo(content(1));
+        assertThat(bucket.get("a", late)).isEqualTo(content(2));
+        assertThat(cluster.failureOf(cluster.putLater(3, "a", SMALL, fast)))
+                .isInstanceOf(InvalidRequestException.class);
+    }
+}
