@@ -13,6 +13,8 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +33,9 @@ import java.util.Optional;
 final class S3Cluster {
     static final String DOMAIN = "s3.example.com";
     static final String WEB_DOMAIN = "web.example.com";
+
+    /** Names a key for SSE-KMS. */
+    static final String KEY_NAME = "payroll";
 
     private static final String SECRET = "correct horse battery staple";
 
@@ -70,6 +75,9 @@ final class S3Cluster {
         InMemoryNetwork network = InMemoryNetwork.create();
         List<KeplerNode> nodes = new ArrayList<>();
         try {
+            Path keys = Files.createTempFile("s3", ".keys");
+            keys.toFile().deleteOnExit();
+            Files.write(keys, List.of("default " + "A".repeat(42) + "E=", KEY_NAME + " " + "B".repeat(42) + "E="));
             for (int i = 0; i < 3; i++) {
                 nodes.add(KeplerNode.start(KeplerOptions.inMemory("s3-" + i, network)
                         .seeds(i == 0 ? List.of() : List.of("127.0.0.1:4000"))
@@ -77,7 +85,8 @@ final class S3Cluster {
                         .s3(s3 -> s3.withPort(0)
                                 .withDomains(List.of(DOMAIN))
                                 .withWebDomains(List.of(WEB_DOMAIN))
-                                .withSignatureV2(true))
+                                .withSignatureV2(true)
+                                .withKeyFile(keys))
                         .build()));
             }
             for (KeplerNode node : nodes) {
