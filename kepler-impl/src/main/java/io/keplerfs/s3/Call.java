@@ -107,6 +107,11 @@ final class Call {
         exchange.then(future, next);
     }
 
+    /** Ends as the future does, but on the event loop. The store ends its calls on the loop of the node, which all requests share. */
+    <T> CompletableFuture<T> onEventLoop(CompletableFuture<T> future) {
+        return future.whenCompleteAsync((result, failure) -> {}, exchange.loop());
+    }
+
     /** The checks of the body, and after its end its hashes. Refuses malformed claims. */
     VerifiedBody body() {
         if (body == null) {
@@ -152,6 +157,7 @@ final class Call {
 
     /** Reserves memory until the request has ended, or refuses the request. */
     void reserve(long bytes) {
+        exchange.transfers = true;
         try {
             exchange.reserve(bytes, ConnectionBudget.Need.REQUEST);
         } catch (RefusedRequestException refused) {

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  * @param byNumber at least one
  */
 record ChosenParts(SortedMap<Integer, Choice> byNumber) {
-    private static final long MIN_PART_BYTES = 5 << 20;
+    static final long MIN_PART_BYTES = 5 << 20;
     private static final Pattern HEX = Pattern.compile("[0-9a-f]{32}|[0-9a-f]{64}");
 
     /** @param checksum if the client names one */

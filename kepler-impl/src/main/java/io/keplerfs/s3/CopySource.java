@@ -26,7 +26,7 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
     static CompletableFuture<CopySource> open(Call call) {
         Name named = Name.parse(call.request().header(HEADER).orElseThrow());
         return call.context().findBucket(named.bucket).thenCompose(bucket -> {
-            ObjectName name = new ObjectName(call.context().cluster, bucket, named.key, named.versionId);
+            ObjectName name = new ObjectName(call, bucket, named.key, named.versionId);
             return name.open(call.permissions().toRead(bucket, named.key, named.versionId))
                     .thenApply(stored -> checked(call, name, stored))
                     .exceptionallyCompose(
@@ -90,7 +90,7 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
             ByteRange range,
             Optional<ChecksumAlgorithm> algorithm,
             Function<ContentHashes.Reader, CompletableFuture<T>> write) {
-        return encryption.decrypt(stored).thenCompose(plain -> {
+        return DecryptedSnapshot.of(name.call(), stored, encryption).thenCompose(plain -> {
             ContentHashes.Reader content =
                     new ContentHashes.Reader(plain.stream(range.first(), range.length()), algorithm);
             return write.apply(content).whenComplete((written, failure) -> Closeables.closeQuietly(content));

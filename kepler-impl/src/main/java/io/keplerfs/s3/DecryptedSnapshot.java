@@ -1,5 +1,7 @@
 package io.keplerfs.s3;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
@@ -15,12 +17,18 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param salts by the offset at which their part begins
  */
-record DecryptedSnapshot(FileSnapshot stored, DataKey key, NavigableMap<Long, String> salts) implements FileSnapshot {
-    /** @param parts empty for an object of one put */
-    static FileSnapshot of(FileSnapshot stored, DataKey key, List<ObjectPart> parts) {
-        NavigableMap<Long, String> salts = new TreeMap<>(Map.of(0L, Encryption.WHOLE));
-        parts.forEach(part -> salts.put(part.range().first(), part.tag().salt()));
-        return new DecryptedSnapshot(stored, key, salts);
+record DecryptedSnapshot(Call call, FileSnapshot stored, DataKey key, NavigableMap<Long, String> salts)
+        implements FileSnapshot {
+    /** Completes with the stored object itself if it is not encrypted. */
+    static CompletableFuture<FileSnapshot> of(Call call, FileSnapshot stored, Encryption encryption) {
+        if (!(encryption instanceof Encryption.Aes aes)) {
+            return completedFuture(stored);
+        }
+        return ObjectPart.allOf(call, stored).thenApply(parts -> {
+            NavigableMap<Long, String> salts = new TreeMap<>(Map.of(0L, Encryption.WHOLE));
+            parts.forEach(part -> salts.put(part.range().first(), part.tag().salt()));
+            return new DecryptedSnapshot(call, stored, aes.key(), salts);
+        });
     }
 
     @Override
@@ -35,7 +43,8 @@ record DecryptedSnapshot(FileSnapshot stored, DataKey key, NavigableMap<Long, St
 
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
-        return stored.readAsync(offset, length).thenApply(bytes -> new Keystream(key, salts, offset).apply(bytes));
+        return call.onEventLoop(stored.readAsync(offset, length))
+                .thenApply(bytes -> new Keystream(key, salts, offset).apply(bytes));
     }
 
     @Override

@@ -1,19 +1,17 @@
 package io.keplerfs.s3;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.ImmutableSortedMap;
-import io.keplerfs.FileSnapshot;
 import io.keplerfs.Notes;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.io.InputStream;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
- * Turns the content of one object into what the store keeps, and back. It holds the object's key in the clear, and lives for one
+ * Turns the content of one object into what the store keeps. A {@link DecryptedSnapshot} turns it back.
+ * It holds the object's key in the clear, and lives for one
  * request. The default methods are those of an object that is not encrypted.
  *
  * <p>A salt tells the parts of an object apart. The object as a whole has the salt {@link #WHOLE}.
@@ -29,10 +27,6 @@ sealed interface Encryption {
 
     default InputStream encrypt(InputStream content, String salt) {
         return content;
-    }
-
-    default CompletableFuture<FileSnapshot> decrypt(FileSnapshot stored) {
-        return completedFuture(stored);
     }
 
     default String etag(String md5) {
@@ -94,11 +88,6 @@ sealed interface Encryption {
 
         private Keystream keystream(String salt) {
             return new Keystream(key, ImmutableSortedMap.of(0L, salt), 0);
-        }
-
-        @Override
-        public CompletableFuture<FileSnapshot> decrypt(FileSnapshot stored) {
-            return ObjectPart.allOf(stored).thenApply(parts -> DecryptedSnapshot.of(stored, key, parts));
         }
 
         @Override

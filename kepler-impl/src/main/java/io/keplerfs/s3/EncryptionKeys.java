@@ -20,7 +20,7 @@ final class EncryptionKeys {
      * Stands in for the key of SSE-S3 on a node without a key file. It is no secret. Such an object is safe from those who have its
      * chunks, but not from those who have its notes. See docs/s3.md#encryption.
      */
-    private static final WrappingKey PUBLIC_KEY =
+    private static final WrappingKey OPEN_KEY =
             new WrappingKey(Kind.S3, "", new SecretKeySpec(new byte[DataKey.BYTES], "AES"));
 
     private static final int SALT_BYTES = 16;
@@ -61,7 +61,7 @@ final class EncryptionKeys {
     /** Returns the key of the node that a request or a bucket names, or refuses the name. */
     WrappingKey named(String algorithm, Optional<String> keyId) {
         if (algorithm.equals(WrappingKey.AES256) && keyId.isEmpty()) {
-            return first(Kind.S3, KeyFile.DEFAULT).orElseGet(this::publicKey);
+            return first(Kind.S3, KeyFile.DEFAULT).orElseGet(this::openKey);
         } else if (algorithm.equals(WrappingKey.AWS_KMS) && keyId.isPresent()) {
             return first(Kind.KMS, keyId.get())
                     .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because(
@@ -76,17 +76,17 @@ final class EncryptionKeys {
 
     private Stream<WrappingKey> all(Kind kind, String name) {
         return name.isEmpty() && kind == Kind.S3
-                ? Stream.of(PUBLIC_KEY)
+                ? Stream.of(OPEN_KEY)
                 : file.named(name).stream().map(secret -> new WrappingKey(kind, name, secret));
     }
 
-    private WrappingKey publicKey() {
+    private WrappingKey openKey() {
         if (warned.compareAndSet(false, true)) {
             log.warn(
                     "a client asks for SSE-S3, but S3_KEY_FILE is not set. The key of each object is stored with its notes, so a"
                             + " stolen disk reveals the object. See docs/s3.md#encryption");
         }
-        return PUBLIC_KEY;
+        return OPEN_KEY;
     }
 
     /**

@@ -42,25 +42,25 @@ final class MultipartCompletion {
     }
 
     private void answer(ChosenParts chosen) {
-        call.answerWhenDone(call.join(
-                        chosen.byNumber().size() * BYTES_PER_PART,
-                        () -> upload.isDone() ? repeated(chosen) : complete(chosen))
-                .thenApply(this::reply));
+        int bytes = chosen.byNumber().size() * BYTES_PER_PART;
+        CompletableFuture<FileInfo> object =
+                call.join(bytes, () -> upload.isDone() ? repeated(chosen) : complete(chosen));
+        call.answerWhenDone(call.onEventLoop(object).thenApply(this::reply));
     }
 
     /** Any step can fail because another request has completed or aborted the upload. So a failure asks for its state again. */
     private CompletableFuture<FileInfo> complete(ChosenParts chosen) {
-        return upload.handle()
-                .partsAsync()
+        return call.onEventLoop(upload.handle().partsAsync())
                 .thenCompose(stored -> write(chosen, chosen.among(stored, upload, encryption)))
-                .exceptionallyCompose(failure -> MultipartUpload.find(call)
-                        .thenCompose(now -> now.isDone()
-                                ? repeated(chosen)
-                                : failedFuture(
-                                        WebExchange.unwrap(failure) instanceof NotFoundException
-                                                        && conditions.onlyIfPresent()
-                                                ? Writes.nothingToMatch()
-                                                : failure)));
+                .exceptionallyCompose(failure -> call.onEventLoop(MultipartUpload.find(call))
+                        .thenCompose(now -> now.isDone() ? repeated(chosen) : failedFuture(explain(failure))));
+    }
+
+    /** The upload is still open, so what is missing is the object. */
+    private Throwable explain(Throwable failure) {
+        return WebExchange.unwrap(failure) instanceof NotFoundException && conditions.onlyIfPresent()
+                ? Writes.nothingToMatch()
+                : failure;
     }
 
     private CompletableFuture<FileInfo> write(ChosenParts chosen, List<PartInfo> parts) {
@@ -69,22 +69,23 @@ final class MultipartCompletion {
                 .addChecksumTo(ObjectLock.withDefault(upload.notesOfObject(), call), checksumOf(parts))
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
-        return call.write(
-                        conditions.withNotes(notes), options -> upload.handle().completeAsync(choices, options))
-                .exceptionallyCompose(Failures.on(
+        PutOptions options = conditions.withNotes(notes);
+        return call.write(options, attempt -> upload.handle().completeAsync(choices, attempt))
+                .exceptionallyCompose(Failures.as(
                         InvalidRequestException.class,
-                        replaced -> failedFuture(new S3Exception(
-                                S3Error.INVALID_PART, String.valueOf(replaced.getMessage()), replaced))));
+                        S3Error.INVALID_PART,
+                        "a part was replaced during the completion"));
     }
 
     /** The parts are gone by now. The ETag of the object tells whether the list is the same. */
     private CompletableFuture<FileInfo> repeated(ChosenParts chosen) {
-        return upload.handle().completeAsync(PutOptions.defaults()).thenApply(object -> {
-            if (!chosen.etag().equals(Optional.of(object.tag()))) {
-                throw S3Error.OPERATION_ABORTED.because("the upload was completed with other parts");
-            }
-            return object;
-        });
+        return call.onEventLoop(upload.handle().completeAsync(PutOptions.defaults()))
+                .thenApply(object -> {
+                    if (!chosen.etag().equals(Optional.of(object.tag()))) {
+                        throw S3Error.OPERATION_ABORTED.because("the upload was completed with other parts");
+                    }
+                    return object;
+                });
     }
 
     private void checkSize(long bytes) {

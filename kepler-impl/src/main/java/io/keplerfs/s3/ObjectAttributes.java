@@ -23,7 +23,7 @@ record ObjectAttributes(S3Request request, FileInfo object, Encryption encryptio
             Encryption encryption = ObjectRead.encryptionOf(object, call);
             new ReadConditions(request, "", object).requireExpected();
             call.then(
-                    asked.contains(PARTS) ? ObjectPart.allOf(stored) : completedFuture(List.<ObjectPart>of()),
+                    asked.contains(PARTS) ? ObjectPart.allOf(call, stored) : completedFuture(List.<ObjectPart>of()),
                     parts -> {
                         Reply reply =
                                 Replies.xml(new ObjectAttributes(request, object, encryption, parts).toXml(asked));

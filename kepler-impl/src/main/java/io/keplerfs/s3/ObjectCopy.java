@@ -77,9 +77,9 @@ final class ObjectCopy {
         Optional<Encryption> shared =
                 target.encryption().sharing(source.encryption()).filter(same -> algorithm.equals(algorithmOfSource));
         Encryption encryption = shared.orElse(target.encryption());
-        call.answerWhenDone(call.join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
-                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain))
-                .thenApply(copy -> reply(copy, encryption)));
+        CompletableFuture<FileInfo> written = call.join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
+                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
+        call.answerWhenDone(call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
     }
 
     private boolean isOntoItself() {

@@ -77,13 +77,18 @@ final class ObjectDeletes {
                     .map(String::strip)
                     .filter("true"::equalsIgnoreCase)
                     .isPresent();
-            call.answerWhenDone(call.join(targets.size() * BYTES_PER_KEY, () -> deleteAll(call, targets))
-                    .thenApply(results -> Replies.xml(Xml.of(
-                            "DeleteResult",
-                            results.stream()
-                                    .filter(result -> !quiet || result.name().equals("Error"))
-                                    .toList()))));
+            CompletableFuture<List<Xml>> results =
+                    call.join(targets.size() * BYTES_PER_KEY, () -> deleteAll(call, targets));
+            call.answerWhenDone(results.thenApply(all -> reply(all, quiet)));
         });
+    }
+
+    private static Reply reply(List<Xml> results, boolean quiet) {
+        return Replies.xml(Xml.of(
+                "DeleteResult",
+                results.stream()
+                        .filter(result -> !quiet || result.name().equals("Error"))
+                        .toList()));
     }
 
     /** Each delete begins when the one {@link #PARALLEL} places before it has ended. */
@@ -92,17 +97,19 @@ final class ObjectDeletes {
         for (Target target : targets) {
             CompletableFuture<?> turn =
                     results.size() < PARALLEL ? completedFuture(target) : results.get(results.size() - PARALLEL);
-            results.add(turn.thenCompose(ended -> {
-                        call.permissions().checkDelete(target.key, target.versionId);
-                        return delete(call, target);
-                    })
-                    .thenApply(marker -> target.toXml("Deleted")
-                            .with("DeleteMarker", marker.isPresent() ? "true" : null)
-                            .with("DeleteMarkerVersionId", marker.orElse(null)))
+            results.add(turn.thenCompose(ended -> deleteListed(call, target))
                     .exceptionally(failure -> error(target, call.explain(failure))));
         }
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static CompletableFuture<Xml> deleteListed(Call call, Target target) {
+        call.permissions().checkDelete(target.key, target.versionId);
+        return call.onEventLoop(delete(call, target))
+                .thenApply(marker -> target.toXml("Deleted")
+                        .with("DeleteMarker", marker.isPresent() ? "true" : null)
+                        .with("DeleteMarkerVersionId", marker.orElse(null)));
     }
 
     private static Xml error(Target target, S3Exception error) {

@@ -10,7 +10,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
-import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
@@ -28,7 +27,7 @@ import java.util.function.UnaryOperator;
  *
  * @param versionId as the client has sent it. Empty for the current version
  */
-record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional<String> versionId) {
+record ObjectName(Call call, BucketInfo bucket, String key, Optional<String> versionId) {
     static final String DELETE_MARKER = "x-amz-delete-marker";
 
     /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
@@ -37,21 +36,19 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
     /** The object of a request. */
     static ObjectName of(Call call) {
         return new ObjectName(
-                call.context().cluster,
-                call.bucketInfo(),
-                call.request().key(),
-                call.request().parameter("versionId"));
+                call, call.bucketInfo(), call.request().key(), call.request().parameter("versionId"));
     }
 
     /** Reads the register once, and checks that the caller may have the object. Only a missing one costs a second read. */
     CompletableFuture<FileSnapshot> open(Permissions permissions) {
         Optional<VersionId> version = versionId.map(BucketVersioning::parseId);
-        Bucket files = cluster.bucket(bucket.name());
-        return version.map(id -> files.versions().snapshotAsync(key, id, GetOptions.defaults()))
-                .orElseGet(() -> files.snapshotAsync(key, GetOptions.defaults()))
+        CompletableFuture<FileSnapshot> read = version.map(
+                        id -> files().versions().snapshotAsync(key, id, GetOptions.defaults()))
+                .orElseGet(() -> files().snapshotAsync(key, GetOptions.defaults()));
+        return call.onEventLoop(read)
                 .exceptionallyCompose(Failures.on(NotFoundException.class, missing -> {
                     permissions.checkMayKnowMissing();
-                    return marker(files, version)
+                    return marker(version)
                             .thenCompose(marker ->
                                     failedFuture(marker.map(this::deleted).orElseGet(this::missing)));
                 }))
@@ -67,7 +64,7 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
     }
 
     CompletableFuture<FileInfo> annotate(Permissions permissions, boolean overridesHold, UnaryOperator<Notes> change) {
-        Versions versions = cluster.bucket(bucket.name()).versions();
+        Versions versions = files().versions();
         return repeat(
                 1,
                 () -> open(permissions)
@@ -86,10 +83,10 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
                                         S3Error.SLOW_DOWN, "too many others change this object now", lost))));
     }
 
-    private CompletableFuture<Optional<FileInfo>> marker(Bucket files, Optional<VersionId> version) {
+    private CompletableFuture<Optional<FileInfo>> marker(Optional<VersionId> version) {
         return !hasVersions()
                 ? completedFuture(Optional.empty())
-                : files.versions()
+                : files().versions()
                         .findAsync(key, version)
                         .thenApply(found -> found.filter(FileVersion::marker).map(FileVersion::file));
     }
@@ -122,6 +119,10 @@ record ObjectName(KeplerCluster cluster, BucketInfo bucket, String key, Optional
     Reply identify(FileInfo version, Reply reply) {
         idOf(version).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
         return reply;
+    }
+
+    private Bucket files() {
+        return call.context().cluster.bucket(bucket.name());
     }
 
     private boolean hasVersions() {

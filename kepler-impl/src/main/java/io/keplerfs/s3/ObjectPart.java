@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
 import io.keplerfs.web.ByteRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +17,17 @@ import java.util.concurrent.CompletableFuture;
  * @param range where it lies in the object
  */
 record ObjectPart(int number, ByteRange range, PartTag tag) {
+    /** What a part takes in memory, about. */
+    private static final int BYTES = 512;
+
     /** Lists the parts that have bytes. Empty for an object that was not uploaded in parts over S3. */
-    static CompletableFuture<List<ObjectPart>> allOf(FileSnapshot object) {
-        return ObjectNote.MULTIPART.in(object.info().notes()).isEmpty()
-                ? completedFuture(List.of())
-                : object.partsAsync().thenApply(ObjectPart::lineUp);
+    static CompletableFuture<List<ObjectPart>> allOf(Call call, FileSnapshot object) {
+        if (ObjectNote.MULTIPART.in(object.info().notes()).isEmpty()) {
+            return completedFuture(List.of());
+        }
+        call.reserve(
+                BYTES * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / ChosenParts.MIN_PART_BYTES));
+        return call.onEventLoop(object.partsAsync()).thenApply(ObjectPart::lineUp);
     }
 
     private static List<ObjectPart> lineUp(List<PartInfo> stored) {

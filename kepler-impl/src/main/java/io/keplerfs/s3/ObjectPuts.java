@@ -20,7 +20,10 @@ final class ObjectPuts {
         if (call.hasSmallContent()) {
             call.bytes(content -> call.then(object.put(call, conditions, content, ContentHashes.of(body)), answer));
         } else {
-            call.then(object.put(call, conditions, call.stream(), () -> ContentHashes.of(body)), answer);
+            call.then(
+                    Writes.checkEarly(call, conditions),
+                    holds -> call.then(
+                            object.put(call, conditions, call.stream(), () -> ContentHashes.of(body)), answer));
         }
     }
 

@@ -64,7 +64,8 @@ final class ObjectRead {
             throw S3Error.INVALID_REQUEST.because("a request may have Range or partNumber, but not both");
         } else {
             int number = PartNumber.of(request);
-            call.then(ObjectPart.allOf(stored).thenApply(parts -> part(parts, number)), part -> answer(() -> part));
+            call.then(
+                    ObjectPart.allOf(call, stored).thenApply(parts -> part(parts, number)), part -> answer(() -> part));
         }
     }
 
@@ -92,7 +93,7 @@ final class ObjectRead {
         if (request.method().equals("HEAD")) {
             call.answer(head.withContentLength(range.length()));
         } else {
-            call.then(encryption.decrypt(stored), plain -> call.send(head, plain, range));
+            call.then(DecryptedSnapshot.of(call, stored, encryption), plain -> call.send(head, plain, range));
         }
     }
 

@@ -83,18 +83,21 @@ final class PartWrite {
         if (range.length() > MAX_PART_BYTES) {
             throw S3Error.ENTITY_TOO_LARGE.because("a part may have at most " + MAX_PART_BYTES + " bytes");
         }
-        boolean shares = encryption instanceof Encryption.None
-                && source.encryption() instanceof Encryption.None
-                && upload.algorithm().isEmpty();
-        call.answerWhenDone(call.join(
-                        0,
-                        () -> shares
-                                ? join(Piece.of(source.info()).withRange(range.first(), range.length()))
-                                : source.read(range, upload.algorithm(), content -> store(content, content::finish)))
-                .exceptionallyCompose(Failures.on(
-                        NotFoundException.class,
-                        gone -> MultipartUpload.findUnfinished(call).thenCompose(open -> CopySource.replaced(gone))))
-                .thenApply(part -> source.describe(replyToCopy(part))));
+        CompletableFuture<PartInfo> copied = call.join(0, () -> copyRange(source, range))
+                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
+        call.answerWhenDone(call.onEventLoop(copied).thenApply(part -> source.describe(replyToCopy(part))));
+    }
+
+    private CompletableFuture<PartInfo> copyRange(CopySource source, ByteRange range) {
+        boolean plain = encryption instanceof Encryption.None && source.encryption() instanceof Encryption.None;
+        return plain && upload.algorithm().isEmpty()
+                ? join(Piece.of(source.info()).withRange(range.first(), range.length()))
+                : source.read(range, upload.algorithm(), content -> store(content, content::finish));
+    }
+
+    /** If the upload is still open, the source is what has gone. */
+    private CompletableFuture<PartInfo> explain(NotFoundException gone) {
+        return MultipartUpload.findUnfinished(call).thenCompose(open -> CopySource.replaced(gone));
     }
 
     /** Nobody reads these bytes, so their ETag is a hash of their version and range. */

@@ -104,7 +104,7 @@ record WebsiteVisit(Call call, Website site) {
     }
 
     private ObjectName name(String page) {
-        return new ObjectName(call.context().cluster, call.bucketInfo(), page, Optional.empty());
+        return new ObjectName(call, call.bucketInfo(), page, Optional.empty());
     }
 
     private String key() {

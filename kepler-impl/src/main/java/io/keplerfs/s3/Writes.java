@@ -1,10 +1,13 @@
 package io.keplerfs.s3;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.web.Reply;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** What all writes of objects have in common: their conditions and the headers of their answers. */
 final class Writes {
@@ -29,6 +32,29 @@ final class Writes {
             throw S3Error.NOT_IMPLEMENTED.because("a write may name only one ETag in " + header);
         }
         return values.stream().findFirst().map(ETag::toTag);
+    }
+
+    /** Saves a client that waits for 100 Continue from sending a large body in vain. Completes with true, or fails. */
+    static CompletableFuture<Boolean> checkEarly(Call call, PutOptions conditions) {
+        if (!call.request().hasHeader("Expect") || conditions.equals(PutOptions.defaults())) {
+            return completedFuture(true);
+        }
+        return call.bucket().findAsync(call.request().key()).thenApply(present -> {
+            if (present.isEmpty() && conditions.onlyIfPresent()) {
+                throw nothingToMatch();
+            } else if (present.filter(object -> excludes(conditions, object.tag()))
+                    .isPresent()) {
+                throw S3Error.PRECONDITION_FAILED.because(
+                        "a condition of the request excludes the object that the key has now");
+            }
+            return true;
+        });
+    }
+
+    private static boolean excludes(PutOptions conditions, String tag) {
+        return conditions.onlyIfAbsent()
+                || !conditions.ifTag().orElse(tag).equals(tag)
+                || conditions.ifNotTag().equals(Optional.of(tag));
     }
 
     static S3Exception nothingToMatch() {

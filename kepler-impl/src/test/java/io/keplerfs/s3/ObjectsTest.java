@@ -201,6 +201,19 @@ class ObjectsTest {
     }
 
     @Test
+    void aLargePutIsRefusedBeforeItsBodyIsSent() {
+        String etag = ANN.put(object).send().header("ETag");
+        BiFunction<String, String, S3Answer> announce = (name, value) -> ANN.put(object)
+                .headers("Content-Length", "9000000", "Expect", "100-continue", name, value)
+                .send();
+
+        announce.apply("If-None-Match", "*").isError(S3Error.PRECONDITION_FAILED);
+        announce.apply("If-None-Match", etag).isError(S3Error.PRECONDITION_FAILED);
+        announce.apply("If-Match", "other").isError(S3Error.PRECONDITION_FAILED);
+        announce.apply("If-Match", etag).hasStatus(100);
+    }
+
+    @Test
     void aDeleteFollowsItsConditionAndOtherwiseIgnoresAMissingKey() {
         String etag = ANN.put(object).send().header("ETag");
 
