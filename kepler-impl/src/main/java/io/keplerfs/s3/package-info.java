@@ -4,6 +4,8 @@
  * <pre>
  * request:   S3Request (what the client sent) → Operation (what it asks for)
  * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
+ * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
+ * browsers:  Cors → CorsRules, WebsiteVisit → Website
  * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
  * documents: Xml

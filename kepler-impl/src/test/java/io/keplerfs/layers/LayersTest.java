@@ -89,7 +89,7 @@ class LayersTest {
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
         layers.put("web", List.of("wire", "monitor"));
         layers.put("http", List.of("web", "access", "wire", "monitor"));
-        layers.put("s3", List.of("web", "access", "wire"));
+        layers.put("s3", List.of("web", "access", "policy", "wire"));
         layers.put("client", List.of("access", "wire", "listen", "tls"));
         layers.put("spring", List.of("node", "micrometer", "wire"));
         return layers;
