@@ -79,10 +79,6 @@ final class NodeAccess implements SignedLink.Signer {
                 .map(MemberInfo::address);
     }
 
-    Authenticator authenticator() {
-        return authenticator;
-    }
-
     /** Reads the keys in the background from now on, so that requests do not wait for them. */
     void keepKeysFresh() {
         if (!keepsKeysFresh) {

@@ -12,7 +12,6 @@ import io.keplerfs.files.AsyncSemaphore;
 import io.keplerfs.files.ChunkBufferPool;
 import io.keplerfs.files.NodeContext;
 import io.keplerfs.http.GatewayOptions;
-import io.keplerfs.http.HttpGateway;
 import io.keplerfs.jfr.FlightEvents;
 import io.keplerfs.listen.CallbackExecutor;
 import io.keplerfs.listen.Listeners;
@@ -22,7 +21,6 @@ import io.keplerfs.register.ChangeCursor;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.TombstoneSweep;
-import io.keplerfs.s3.S3Gateway;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -37,15 +35,11 @@ import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.view.ViewPolicy;
-import io.keplerfs.web.GatewayLimits;
-import io.keplerfs.web.WebOptions;
-import io.keplerfs.web.WebServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -215,12 +209,11 @@ final class NodeStartup {
         int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
         closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
         closeStack.add(() -> calls.drain(DRAIN_TIMEOUT));
-        Optional<WebServer> web = startWebServer(monitor);
+
         GatewayOptions gateway = new GatewayOptions(
                 version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
-        int httpPort = web.isEmpty() ? 0 : startGateway(web.get(), gateway, parts, monitor, membership);
-        int s3Port = web.isEmpty() ? 0 : startS3(web.get(), parts, access);
-        NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
+        Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
+        NodeAddress address = new NodeAddress(host, ports.http(), gossipPort, transferPort);
         MemberInfo self = self(store, address);
         // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
         List<String> seeds = seedProvider.isPresent() ? List.of("the seed provider") : options.seeds();
@@ -234,15 +227,15 @@ final class NodeStartup {
                 "node {} ({}) listens: http {}, gossip {}, transfer {}",
                 options.label(),
                 store.nodeId(),
-                httpPort,
+                ports.http(),
                 gossipPort,
                 transferPort);
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
         RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
         KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, s3Port, parts, secrets, rollout, meters, backups, closeStack);
+                store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
-        if (s3Port != 0) {
+        if (ports.s3() != 0) {
             access.keepKeysFresh();
         }
         return node;
@@ -340,66 +333,15 @@ final class NodeStartup {
                 ChangeCursor.LIFE);
     }
 
-    /** Empty if the node has neither an HTTP gateway nor an S3 endpoint. */
-    private Optional<WebServer> startWebServer(ClusterMonitor monitor) throws IOException {
-        if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
-            return Optional.empty();
+    private Gateways.Ports startGateways(
+            GatewayOptions gateway, NodeParts parts, ClusterMonitor monitor, Membership membership) throws IOException {
+        if (!Gateways.areWanted(options)) {
+            return Gateways.Ports.NONE;
         }
-        if (!OptionalLibrary.NETTY.isUsable()) {
-            if (options.s3().isOn()) {
-                throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
-                        + OptionalLibrary.NETTY.advice());
-            }
-            log.warn(
-                    "node {} starts without the HTTP gateway, because Netty is missing or too old. {}."
-                            + " If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
-                    options.label(),
-                    OptionalLibrary.NETTY.advice());
-            return Optional.empty();
-        }
-        WebServer server = closeStack.add(new WebServer(
-                new WebOptions(
-                        options.bindHost(),
-                        watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)")
-                                .map(identity -> () -> identity.get().sharedContext()),
-                        options.label(),
-                        threads.of("http"),
-                        System::nanoTime,
-                        InstantSource.system(),
-                        GatewayLimits.defaults()),
-                monitor.traffic()));
-        gatewayMeasures = server::measures;
-        return Optional.of(server);
-    }
-
-    private int startGateway(
-            WebServer server, GatewayOptions gateway, NodeParts parts, ClusterMonitor monitor, Membership membership)
-            throws IOException {
-        if (options.httpPort() == KeplerOptions.NO_HTTP) {
-            return 0;
-        }
-        return new HttpGateway(
-                        server,
-                        gateway,
-                        parts.cluster().forGateway(),
-                        parts.status(),
-                        monitor,
-                        () -> measures(parts, membership))
-                .listen(options.httpPort());
-    }
-
-    private int startS3(WebServer server, NodeParts parts, NodeAccess access) throws IOException {
-        if (!options.s3().isOn()) {
-            return 0;
-        }
-        return new S3Gateway(
-                        server,
-                        options.s3(),
-                        parts.cluster().forGateway(),
-                        access.authenticator(),
-                        random,
-                        options.httpAccess().auditWrites())
-                .listen();
+        var tls = watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)");
+        Gateways gateways = new Gateways(options, tls, threads.of("http"), parts, monitor);
+        gatewayMeasures = closeStack.add(gateways.server())::measures;
+        return gateways.listen(gateway, () -> measures(parts, membership), random);
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */

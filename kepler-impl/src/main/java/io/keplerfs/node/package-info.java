@@ -5,7 +5,7 @@
  * <pre>
  * entry:     KeplerNode.start → NodeProvider → NodeStartup → EmbeddedNode (what the application gets)
  * building:  NodeStartup → store, ThreadLoop, transport, membership, ClusterSecrets → NodeParts (all other parts)
- *            → HttpGateway. CloseStack closes them all in the opposite order
+ *            → Gateways (HTTP and S3). CloseStack closes them all in the opposite order
  * libraries: OptionalLibrary says whether the gateway and the remote client can run
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners

@@ -102,7 +102,6 @@ final class Handlers {
             case GET_BUCKET_REPLICATION ->
                 throw S3Error.REPLICATION_CONFIGURATION_NOT_FOUND.because("KeplerFS replicates to no other bucket");
             case GET_OBJECT_TORRENT -> throw S3Error.NO_SUCH_KEY.because("KeplerFS makes no torrents");
-            default -> throw S3Error.NOT_IMPLEMENTED.because("KeplerFS does not implement " + call.operation());
         }
     }
 

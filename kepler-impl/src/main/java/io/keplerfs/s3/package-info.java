@@ -2,14 +2,16 @@
  * Serves the S3 API of docs/s3.md for any {@link io.keplerfs.KeplerCluster}.
  *
  * <pre>
- * request:   S3Request (what the client sent) → Operation (what it asks for)
+ * request:   S3Gateway → S3Exchange → Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)
+ *            → Handlers → the class of the topic, with a Call
  * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
  * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
  * browsers:  Cors → CorsRules, WebsiteVisit → Website
  * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
- * documents: Xml
- * error:     S3Exception → S3Error
+ * buckets:   Buckets, BucketVersioning, Listing;  BucketDocument (all settings that are documents)
+ * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
+ * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again
  * </pre>
  */
 @NullMarked

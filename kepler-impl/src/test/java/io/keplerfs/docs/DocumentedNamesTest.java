@@ -50,8 +50,14 @@ class DocumentedNamesTest {
                     .map(document -> DynamicTest.dynamicTest(
                             document.getFileName().toString(),
                             () -> assertThat(missingNames(Files.readString(document)))
+                                    .filteredOn(name -> !isWordOfS3(document, name))
                                     .isEmpty()));
         }
+    }
+
+    /** Operations, errors, elements and headers of S3 look like types. */
+    private static boolean isWordOfS3(Path document, String name) {
+        return document.endsWith("s3.md") && name.matches("\\w+");
     }
 
     private List<String> missingNames(String document) {

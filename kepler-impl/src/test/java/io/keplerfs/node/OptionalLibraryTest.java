@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -10,6 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.keplerfs.Bucket;
 import io.keplerfs.Credentials;
+import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.KeplerProvider;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
 class OptionalLibraryTest {
     private static KeplerProvider bare;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger(NodeStartup.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(Gateways.class);
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
     @BeforeAll
@@ -63,6 +65,15 @@ class OptionalLibraryTest {
             assertThat(node.measures()).anyMatch(measure -> measure.name().equals("kepler_ready"));
             assertThat(warnings()).singleElement().asString().contains("io.netty:netty-codec-http", "NO_HTTP");
         }
+    }
+
+    @Test
+    void aNodeThatWantsS3DoesNotStartWithoutNetty() {
+        KeplerOptions options = KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .s3(s3 -> s3.withPort(0))
+                .build();
+
+        assertThatThrownBy(() -> bare.start(options)).hasMessageContainingAll("S3", "io.netty:netty-codec-http");
     }
 
     @Test

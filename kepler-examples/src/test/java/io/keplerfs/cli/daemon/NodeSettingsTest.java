@@ -9,6 +9,7 @@ import io.keplerfs.cli.daemon.NodeSettings.BadSettingsException;
 import io.keplerfs.cli.daemon.NodeSettings.Effective;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.S3Options;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,13 @@ class NodeSettingsTest {
         environment.put("DATA_DIR", "/srv/kepler");
         environment.put("BIND_HOST", "0.0.0.0");
         environment.put("ADVERTISE_HOST", "b.example");
-        environment.put("S3_PORT", "0");
+        environment.put("S3_PORT", "any");
+        environment.put("S3_DOMAIN", "s3.example, S3.test");
+        environment.put("S3_WEB_DOMAIN", "web.example");
+        environment.put("S3_REGION", "home");
+        environment.put("S3_SIGV2", "true");
+        environment.put("S3_DAY_SECONDS", "3");
+        environment.put("S3_KEY_FILE", "s3.keys");
         environment.put("ZONE", "rack-7");
         environment.put("NODE_TLS_CERT", "node.crt");
         environment.put("NODE_TLS_KEY", "node.key");
@@ -131,6 +138,15 @@ class NodeSettingsTest {
         assertThat(options.bindHost()).isEqualTo("0.0.0.0");
         assertThat(options.advertiseHost()).isEqualTo("b.example");
         assertThat(options.zone()).isEqualTo("rack-7");
+        assertThat(options.s3())
+                .isEqualTo(new S3Options(
+                        0,
+                        List.of("s3.example", "s3.test"),
+                        List.of("web.example"),
+                        "home",
+                        true,
+                        Duration.ofSeconds(3),
+                        Optional.of(Path.of("s3.keys"))));
         assertThat(options.weight()).isEqualTo(4);
         assertThat(options.clusterSecret()).contains("correct horse battery");
         assertThat(options.httpAccess())

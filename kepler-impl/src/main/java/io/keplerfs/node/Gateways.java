@@ -1,0 +1,101 @@
+package io.keplerfs.node;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.http.GatewayAccess;
+import io.keplerfs.http.GatewayOptions;
+import io.keplerfs.http.HttpGateway;
+import io.keplerfs.monitor.ClusterMonitor;
+import io.keplerfs.s3.S3Gateway;
+import io.keplerfs.tls.TlsIdentity;
+import io.keplerfs.values.Measure;
+import io.keplerfs.web.GatewayLimits;
+import io.keplerfs.web.WebOptions;
+import io.keplerfs.web.WebServer;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts the HTTP gateway and the S3 endpoint of a node on one {@link WebServer}. */
+final class Gateways {
+    private static final Logger log = LoggerFactory.getLogger(Gateways.class);
+
+    private final KeplerOptions options;
+    private final NodeParts parts;
+    private final ClusterMonitor monitor;
+    private final WebServer server;
+
+    /** @param http 0 for a port that is off, as {@code s3} */
+    record Ports(int http, int s3) {
+        static final Ports NONE = new Ports(0, 0);
+    }
+
+    Gateways(
+            KeplerOptions options,
+            Optional<Supplier<TlsIdentity>> tls,
+            ThreadFactory threads,
+            NodeParts parts,
+            ClusterMonitor monitor) {
+        this.options = options;
+        this.parts = parts;
+        this.monitor = monitor;
+        WebOptions web = new WebOptions(
+                options.bindHost(),
+                tls.map(identity -> () -> identity.get().sharedContext()),
+                options.label(),
+                threads,
+                System::nanoTime,
+                InstantSource.system(),
+                GatewayLimits.defaults());
+        this.server = new WebServer(web, monitor.traffic());
+    }
+
+    /** Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing. */
+    static boolean areWanted(KeplerOptions options) {
+        if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
+            return false;
+        } else if (OptionalLibrary.NETTY.isUsable()) {
+            return true;
+        } else if (options.s3().isOn()) {
+            throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
+                    + OptionalLibrary.NETTY.advice());
+        }
+        log.warn(
+                "node {} starts without the HTTP gateway, because Netty is missing or too old. {}."
+                        + " If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
+                options.label(),
+                OptionalLibrary.NETTY.advice());
+        return false;
+    }
+
+    WebServer server() {
+        return server;
+    }
+
+    /** @param measures those of the node, for {@code /metrics} */
+    Ports listen(GatewayOptions gateway, Supplier<List<Measure>> measures, RandomGenerator random) throws IOException {
+        KeplerCluster cluster = parts.cluster().forGateway();
+        GatewayAccess access = gateway.access();
+        int http = options.httpPort() == KeplerOptions.NO_HTTP
+                ? 0
+                : new HttpGateway(server, gateway, cluster, parts.status(), monitor, measures)
+                        .listen(options.httpPort());
+        int s3 = options.s3().isOn()
+                ? new S3Gateway(
+                                server,
+                                options.s3(),
+                                cluster,
+                                access.authenticator(),
+                                random,
+                                access.settings().auditWrites())
+                        .listen()
+                : 0;
+        return new Ports(http, s3);
+    }
+}
