@@ -15,7 +15,8 @@ import java.util.function.IntConsumer;
  * Reads files from the data directories of stopped nodes, and from backups of their metadata. It is the last resort when a
  * cluster cannot run any more.
  *
- * <p>It finds the newest version of each file in any of the sources, and leaves out deleted files. It reads each chunk from a
+ * <p>It finds the newest version of each file in any of the sources, and leaves out deleted files. In a bucket that keeps
+ * versions it finds the older ones and the markers too. It reads each chunk from a
  * source with a good copy and verifies its hash.
  *
  * <p>It locks the directories, so that no node starts in them, and changes nothing in them. It needs some 300 bytes of heap per
@@ -72,14 +73,14 @@ public interface Salvage extends AutoCloseable {
      * The content of all sources together.
      *
      * @param buckets names of the buckets that are not deleted, sorted
-     * @param files number of files that are not deleted
-     * @param bytes total size of these files
+     * @param files number of files that have a version or a marker
+     * @param bytes total size of their current versions
      * @param deleted number of deleted files, those in deleted buckets included
      * @param conflicts number of losing versions of {@linkplain io.keplerfs.Conflict conflicts}. They are not restored
      * @param overtaken number of acknowledged fast writes that lost against a newer version. They are not restored
      * @param unreadable names of files whose newest record is damaged in every source. They are restored in an older
      *     version, or not at all. One more entry stands for all files whose names are lost too. Reading and restoring
-     *     files may find more of them
+     *     files may find more of them, and older versions and settings of buckets that cannot be restored
      * @param sources the sources, in the order given
      */
     record Summary(
@@ -92,7 +93,7 @@ public interface Salvage extends AutoCloseable {
             List<String> unreadable,
             List<Source> sources) {}
 
-    /** The result of restoring one file. */
+    /** The result of restoring one version of a file. */
     enum Outcome {
         /** The file was written to the cluster with its old version id. */
         RESTORED,
@@ -109,14 +110,14 @@ public interface Salvage extends AutoCloseable {
      *
      * @param file the file as it was in the lost cluster
      * @param outcome result
-     * @param detail reason for people, empty if the file was restored
+     * @param detail reason for people, empty if the version was restored as it was
      */
     record Result(FileInfo file, Outcome outcome, String detail) {}
 
     /** Sums up what the sources contain. */
     Summary summary();
 
-    /** Passes each file that is not deleted to the consumer, by bucket and key. */
+    /** Passes each version with content to the consumer, by bucket and key. Of each key the oldest comes first. */
     void forEach(Consumer<FileInfo> consumer) throws IOException;
 
     /** Reads a file to its end and describes the damage. Empty if the file is complete. */
@@ -126,11 +127,12 @@ public interface Salvage extends AutoCloseable {
     InputStream open(FileInfo file) throws IOException;
 
     /**
-     * Writes every file to a running cluster, with its content type, metadata, version id and fencing token. The time of
-     * modification is new. Files that exist in the cluster are not changed, so it is safe to repeat the call.
+     * Writes every bucket with its settings to a running cluster, and every version with its content type, metadata, notes, parts, id and
+     * fencing token. Versions and markers keep their order. The time of modification is new. Files that exist in the cluster are not
+     * changed, so it is safe to repeat the call.
      *
      * @param cluster target, best a new cluster
-     * @param listener called with the result of each file
+     * @param listener called with the result of each version
      * @throws io.keplerfs.KeplerException if the cluster refuses a write. Repeat the call later
      */
     void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException;

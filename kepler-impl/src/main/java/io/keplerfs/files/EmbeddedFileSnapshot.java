@@ -12,9 +12,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -61,7 +58,7 @@ public record EmbeddedFileSnapshot(
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return calls.ordinary().read(() -> segments().thenApply(this::partsOf));
+        return calls.ordinary().read(() -> segments().thenApply(all -> Segment.partsOf(all, info.modifiedAt())));
     }
 
     /** Reads only the index chunks of a joined file. */
@@ -77,20 +74,6 @@ public record EmbeddedFileSnapshot(
                                 .thenAccept(
                                         bytes -> found.addAll(Segment.readAll(new WireReader(bytes.copyAndRelease())))))
                 .thenApply(read -> found);
-    }
-
-    private List<PartInfo> partsOf(List<Segment> segments) {
-        SortedMap<Integer, PartInfo> parts = new TreeMap<>();
-        for (Segment segment : segments) {
-            PartInfo begun = parts.get(segment.part());
-            long bytes =
-                    segment.chunks().stream().mapToLong(ChunkRef::sizeBytes).sum()
-                            + (begun == null ? 0 : begun.sizeBytes());
-            parts.put(
-                    segment.part(),
-                    new PartInfo(segment.part(), bytes, segment.tag(), Optional.empty(), info.modifiedAt()));
-        }
-        return parts.values().stream().filter(part -> !part.tag().isEmpty()).toList();
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */

@@ -1,32 +1,29 @@
 package io.keplerfs.files;
 
-import io.keplerfs.CorruptFileException;
+import com.google.common.collect.FluentIterable;
+import com.google.common.collect.Lists;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
-import io.keplerfs.Hold;
-import io.keplerfs.PutOptions;
 import io.keplerfs.register.RegisterValue;
-import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.MalformedMessageException;
-import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Reads one version from the data of a stopped node: its description, and its content as far as its chunks are found. */
-public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Optional<Manifest> manifest) {
+/** Reads the value of a file's register from the data of a stopped node, with the versions in its pages. */
+public record SalvagedVersionReader(RegisterKey key, RegisterValue value, History history) {
 
     /** Throws {@link MalformedMessageException} if this release cannot read the value. */
     public static SalvagedVersionReader of(RegisterKey key, byte[] encoded) {
         RegisterValue value = RegisterValue.decode(encoded);
-        return new SalvagedVersionReader(
-                key, value, StoredVersion.current(value).map(StoredVersion::manifest));
+        return new SalvagedVersionReader(key, value, History.of(value));
     }
 
     /** Whether the register holds the record of a bucket. */
@@ -53,9 +50,14 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
         return !RegisterValue.decode(encoded).absent();
     }
 
+    /** The settings in the value of a bucket's register. Empty if the bucket is deleted. */
+    public static Optional<BucketSettings> settings(byte[] encoded) {
+        return BucketRecord.of(RegisterValue.decode(encoded)).map(BucketRecord::settings);
+    }
+
     /** Whether this version is a tombstone. */
     public boolean isDeleted() {
-        return manifest.isEmpty();
+        return value.absent();
     }
 
     /** Whether this fast write counts as later than the version in the register. */
@@ -69,91 +71,57 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Option
     }
 
     public FileInfo info() {
-        return StoredVersion.newest(value).orElseThrow().info(key);
+        return history.newest().orElseThrow().info(key);
     }
 
-    /** Options to write the file again with its type, metadata, version and fencing token. */
-    public PutOptions options() {
-        PutOptions options = PutOptions.ifAbsent()
-                .withContentType(live().contentType())
-                .withMetadata(live().metadata())
-                .withNotes(live().notes().withHold(Hold.NONE))
-                .retryOf(info().version());
-        OptionalLong token = Manifest.tokenOf(value);
-        return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
+    /** Whether it was written in a bucket that keeps versions. */
+    public boolean keepsVersions() {
+        return history.provesVersioning();
     }
 
-    private Manifest live() {
-        return manifest.orElseThrow(() -> new IllegalStateException(key + " is deleted"));
-    }
-
-    /** The content. Needs memory for one chunk. Throws {@link CorruptFileException} for a chunk without a good copy. */
+    /** The content of the newest version. See {@link SalvagedVersion#open}. */
     public InputStream open(Function<ChunkId, Optional<ByteBuffer>> chunks) {
-        return live().content() instanceof Manifest.Inline inline
-                ? inline.stream(info(), 0, inline.unchecked().length)
-                : new Content(chunks);
+        return salvaged(history.newest().orElseThrow(), chunks).open();
     }
 
-    /** Reads the content chunk by chunk. */
-    private final class Content extends InputStream {
-        private final Function<ChunkId, Optional<ByteBuffer>> chunks;
-        private final Iterator<ChunkPage> pages = ChunkPage.of(live()).iterator();
-        private Iterator<ChunkRef> page = Collections.emptyIterator();
-        private ByteBuffer data = ByteBuffer.allocate(0);
+    /** Finds a version or a marker. Empty also if its page is lost. */
+    public Optional<SalvagedVersion> find(VersionId id, Function<ChunkId, Optional<ByteBuffer>> chunks) {
+        return history.find(id)
+                .or(() -> history.pages()
+                        .filter(page -> page.mayHave(id))
+                        .flatMap(page -> read(page, chunks).orElse(List.of()).stream())
+                        .filter(version -> version.isNamed(id))
+                        .findFirst())
+                .map(version -> salvaged(version, chunks));
+    }
 
-        private long left = live().sizeBytes();
+    /**
+     * All versions and markers, the oldest first. Needs memory for one page.
+     *
+     * @param losses told of each page without a good copy
+     */
+    public Iterable<SalvagedVersion> versions(Function<ChunkId, Optional<ByteBuffer>> chunks, Consumer<String> losses) {
+        return FluentIterable.from(Lists.reverse(history.items()))
+                .transformAndConcat(item -> item instanceof HistoryPage page
+                        ? Lists.reverse(read(page, chunks).orElseGet(() -> lost(page, losses)))
+                        : List.of((StoredVersion) item))
+                .transform(version -> salvaged(version, chunks));
+    }
 
-        Content(Function<ChunkId, Optional<ByteBuffer>> chunks) {
-            this.chunks = chunks;
-        }
+    private List<StoredVersion> lost(HistoryPage page, Consumer<String> losses) {
+        losses.accept("the older versions " + page.ids().lowest() + " to "
+                + page.ids().highest() + " of " + ManifestCommitter.name(key));
+        return List.of();
+    }
 
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
+    private static Optional<List<StoredVersion>> read(
+            HistoryPage page, Function<ChunkId, Optional<ByteBuffer>> chunks) {
+        return chunks.apply(page.chunk().id()).map(HistoryFormat::readPage);
+    }
 
-        @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            if (length == 0) {
-                return 0;
-            }
-            while (!data.hasRemaining()) {
-                if (page.hasNext()) {
-                    data = load(page.next());
-                } else if (pages.hasNext()) {
-                    page = chunksOf(pages.next()).iterator();
-                } else {
-                    return end();
-                }
-            }
-            int count = Math.min(length, data.remaining());
-            data.get(into, offset, count);
-            left -= count;
-            return count;
-        }
-
-        /** A length that does not fit the chunks is damage that no hash can show. */
-        private int end() throws CorruptFileException {
-            if (left != 0) {
-                throw new CorruptFileException(key.bucket() + "/" + key.key() + ": its chunks have "
-                        + (live().sizeBytes() - left) + " bytes together, its manifest says "
-                        + live().sizeBytes());
-            }
-            return -1;
-        }
-
-        private List<ChunkRef> chunksOf(ChunkPage next) throws CorruptFileException {
-            return next.index().isPresent()
-                    ? next.decoder().apply(load(next.index().get()))
-                    : next.chunksInManifest();
-        }
-
-        private ByteBuffer load(ChunkRef chunk) throws CorruptFileException {
-            ChunkId id = chunk.id();
-            return chunks.apply(id)
-                    .orElseThrow(() -> new CorruptFileException(
-                            key.bucket() + "/" + key.key() + ": no source has a good copy of chunk " + id));
-        }
+    /** Only the newest version brings the fencing token, because a token never falls. */
+    private SalvagedVersion salvaged(StoredVersion version, Function<ChunkId, Optional<ByteBuffer>> chunks) {
+        boolean newest = version.id().equals(history.items().get(0).id());
+        return new SalvagedVersion(key, version, newest ? Manifest.tokenOf(value) : OptionalLong.empty(), chunks);
     }
 }

@@ -1,9 +1,14 @@
 package io.keplerfs.files;
 
+import io.keplerfs.PartInfo;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The chunks that one part or piece gave to a joined file. A long part goes on in the next segment, under the same number.
@@ -35,5 +40,18 @@ record Segment(int part, String tag, List<ChunkRef> chunks) {
 
     static List<ChunkRef> chunksOf(List<Segment> segments) {
         return segments.stream().flatMap(segment -> segment.chunks().stream()).toList();
+    }
+
+    /** The parts that these segments came from. Empty if they came from pieces. */
+    static List<PartInfo> partsOf(List<Segment> segments, Instant modifiedAt) {
+        SortedMap<Integer, PartInfo> parts = new TreeMap<>();
+        for (Segment segment : segments) {
+            PartInfo begun = parts.get(segment.part());
+            long bytes =
+                    segment.chunks().stream().mapToLong(ChunkRef::sizeBytes).sum()
+                            + (begun == null ? 0 : begun.sizeBytes());
+            parts.put(segment.part(), new PartInfo(segment.part(), bytes, segment.tag(), Optional.empty(), modifiedAt));
+        }
+        return parts.values().stream().filter(part -> !part.tag().isEmpty()).toList();
     }
 }

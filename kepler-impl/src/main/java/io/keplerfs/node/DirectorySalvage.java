@@ -1,15 +1,15 @@
 package io.keplerfs.node;
 
-import io.keplerfs.Bucket;
+import com.google.common.collect.Iterables;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.disk.OfflineDirectory;
 import io.keplerfs.disk.OfflineDirectory.ValueId;
+import io.keplerfs.files.SalvagedVersion;
 import io.keplerfs.files.SalvagedVersionReader;
 import io.keplerfs.register.Summary;
 import io.keplerfs.spi.RegisterKey;
@@ -23,13 +23,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -45,10 +45,14 @@ final class DirectorySalvage implements Salvage {
     private final List<OfflineDirectory> sources = new ArrayList<>();
     /** Copies of all registers. Files stay here only until they are sorted into {@link #files}. */
     private final Map<RegisterKey, RegisterCopies> newest = new HashMap<>();
-    /** Files that are not deleted. */
+    /** Files with a version or a marker. */
     private final TreeMap<RegisterKey, RegisterCopies> files = new TreeMap<>(ORDER);
 
-    private final TreeSet<String> buckets = new TreeSet<>();
+    private final TreeMap<String, BucketSettings> buckets = new TreeMap<>();
+
+    /** Buckets in which a file has versions. Their records say so too, unless those are lost. */
+    private final Set<String> withVersions = new HashSet<>();
+
     private final Set<String> unreadable = new LinkedHashSet<>();
     private final List<Source> read = new ArrayList<>();
     private long bytes;
@@ -126,7 +130,13 @@ final class DirectorySalvage implements Salvage {
         }
         RegisterCopies known = newest.get(key);
         Optional<SalvagedVersionReader> before = known == null ? Optional.empty() : known.version();
-        if (before.isEmpty() || version.get().follows(before.get())) {
+        if (before.isPresent()
+                && !before.get().isDeleted()
+                && (before.get().keepsVersions() || version.get().keepsVersions())) {
+            if (!before.get().contains(version.get())) {
+                unreadable.add(name(key) + ", a pending write that has yet to join its other versions");
+            }
+        } else if (before.isEmpty() || version.get().follows(before.get())) {
             newest.put(key, fast.before(known));
         } else if (!before.get().contains(version.get())) {
             overtaken++;
@@ -154,6 +164,9 @@ final class DirectorySalvage implements Salvage {
             deleted++;
         } else if (version.isPresent()) {
             files.put(key, copies);
+            if (version.get().keepsVersions()) {
+                withVersions.add(key.bucket());
+            }
             bytes += version.get().info().sizeBytes();
         }
         return version.isPresent();
@@ -163,7 +176,9 @@ final class DirectorySalvage implements Salvage {
         Optional<Boolean> live = copies.isLive();
         if (live.orElse(false)) {
             if (SalvagedVersionReader.isBucket(key)) {
-                buckets.add(key.key());
+                Optional<BucketSettings> settings = copies.settings();
+                settings.ifPresent(found -> buckets.put(key.key(), found));
+                return settings.isPresent() || copies.isLive().isPresent();
             } else if (SalvagedVersionReader.isConflict(key)) {
                 conflicts++;
             }
@@ -175,11 +190,11 @@ final class DirectorySalvage implements Salvage {
     private void dropFilesOfDeletedBuckets() {
         List<RegisterKey> inDeletedBuckets = new ArrayList<>();
         for (RegisterKey key : files.keySet()) {
-            if (!buckets.contains(key.bucket())) {
+            if (!buckets.containsKey(key.bucket())) {
                 if (newest.containsKey(SalvagedVersionReader.bucket(key.bucket()))) {
                     inDeletedBuckets.add(key);
                 } else {
-                    buckets.add(key.bucket());
+                    buckets.put(key.bucket(), BucketSettings.DEFAULTS);
                 }
             }
         }
@@ -201,7 +216,7 @@ final class DirectorySalvage implements Salvage {
     @Override
     public Summary summary() {
         return new Summary(
-                List.copyOf(buckets),
+                List.copyOf(buckets.keySet()),
                 files.size(),
                 bytes,
                 deleted,
@@ -214,28 +229,31 @@ final class DirectorySalvage implements Salvage {
     @Override
     public void forEach(Consumer<FileInfo> consumer) {
         for (Map.Entry<RegisterKey, RegisterCopies> file : files.entrySet()) {
-            readable(file).ifPresent(version -> consumer.accept(version.info()));
+            for (SalvagedVersion version : versions(file)) {
+                if (!version.isMarker()) {
+                    consumer.accept(version.info());
+                }
+            }
         }
     }
 
-    /** Returns the version of a file. Notes and skips one that has become unreadable since the start. */
-    private Optional<SalvagedVersionReader> readable(Map.Entry<RegisterKey, RegisterCopies> file) {
-        Optional<SalvagedVersionReader> version = file.getValue().version();
-        noteLoss(file.getKey(), file.getValue(), version.isPresent());
-        return version;
+    /** Returns the versions of a file, the oldest first. Notes and skips what has become unreadable since the start. */
+    private Iterable<SalvagedVersion> versions(Map.Entry<RegisterKey, RegisterCopies> file) {
+        Optional<SalvagedVersionReader> value = file.getValue().version();
+        noteLoss(file.getKey(), file.getValue(), value.isPresent());
+        return value.map(found -> found.versions(this::chunk, unreadable::add)).orElse(List.of());
     }
 
-    private SalvagedVersionReader version(RegisterKey key) throws IOException {
+    private SalvagedVersion version(FileInfo file) throws IOException {
+        RegisterKey key = new RegisterKey(file.bucket(), 0, file.key());
         RegisterCopies copies = files.get(key);
         if (copies == null) {
             throw new NotFoundException("no source has a file " + name(key));
         }
         return copies.version()
-                .orElseThrow(() -> new IOException(name(key) + " can no longer be read: " + copies.damage()));
-    }
-
-    private SalvagedVersionReader version(FileInfo file) throws IOException {
-        return version(new RegisterKey(file.bucket(), 0, file.key()));
+                .flatMap(value -> value.find(file.version(), this::chunk))
+                .orElseThrow(() -> new IOException(
+                        name(key) + " can no longer be read in version " + file.version() + ": " + copies.damage()));
     }
 
     @Override
@@ -250,7 +268,7 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public InputStream open(FileInfo file) throws IOException {
-        return version(file).open(this::chunk);
+        return version(file).open();
     }
 
     /** Reads a chunk from the first source with a good copy. The sources note damaged ones. */
@@ -262,42 +280,18 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
-        for (String bucket : buckets) {
-            cluster.createBucket(bucket);
-        }
-        for (Map.Entry<RegisterKey, RegisterCopies> file : files.entrySet()) {
-            Optional<SalvagedVersionReader> version = readable(file);
-            if (version.isPresent()) {
-                listener.accept(restore(cluster.bucket(file.getKey().bucket()), version.get()));
+        for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
+            String name = bucket.getKey();
+            BucketSettings settings = bucket.getValue();
+            if (settings.versioning() == BucketSettings.Versioning.OFF && withVersions.contains(name)) {
+                unreadable.add("the settings of the bucket " + name + ". It gets versioning, because it has versions");
+                settings = settings.withVersioning(BucketSettings.Versioning.ON);
             }
+            Map<RegisterKey, RegisterCopies> own =
+                    files.subMap(new RegisterKey(name, 0, ""), new RegisterKey(name + "\0", 0, ""));
+            new BucketRestore(cluster, name, settings, listener, unreadable::add)
+                    .run(Iterables.transform(own.entrySet(), this::versions));
         }
-    }
-
-    private Result restore(Bucket bucket, SalvagedVersionReader version) throws IOException {
-        FileInfo file = version.info();
-        try {
-            Optional<FileInfo> found = bucket.find(file.key());
-            return found.isPresent() ? exists(file, found.get()) : write(bucket, version, file);
-        } catch (InvalidRequestException damaged) {
-            return new Result(file, Outcome.INCOMPLETE, String.valueOf(damaged.getMessage()));
-        }
-    }
-
-    private Result write(Bucket bucket, SalvagedVersionReader version, FileInfo file) throws IOException {
-        try (InputStream content = version.open(this::chunk)) {
-            bucket.put(file.key(), content, version.options());
-            return new Result(file, Outcome.RESTORED, "");
-        } catch (CorruptFileException | InvalidRequestException damaged) {
-            return new Result(file, Outcome.INCOMPLETE, String.valueOf(damaged.getMessage()));
-        } catch (PreconditionFailedException otherWriter) {
-            return new Result(file, Outcome.OTHER_VERSION_PRESENT, String.valueOf(otherWriter.getMessage()));
-        }
-    }
-
-    private static Result exists(FileInfo file, FileInfo found) {
-        return found.version().equals(file.version())
-                ? new Result(file, Outcome.ALREADY_PRESENT, "")
-                : new Result(file, Outcome.OTHER_VERSION_PRESENT, "the cluster has version " + found.version());
     }
 
     @Override

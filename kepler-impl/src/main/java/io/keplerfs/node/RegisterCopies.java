@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.disk.OfflineDirectory;
 import io.keplerfs.disk.OfflineDirectory.Place;
 import io.keplerfs.files.SalvagedVersionReader;
@@ -74,6 +75,11 @@ final class RegisterCopies {
         return best(SalvagedVersionReader::isLive);
     }
 
+    /** The settings in the newest readable copy of a bucket's record. Empty if there is none, or if the bucket is deleted. */
+    Optional<BucketSettings> settings() {
+        return best(SalvagedVersionReader::settings).flatMap(settings -> settings);
+    }
+
     private <T> Optional<T> best(Function<byte[], T> decode) {
         Iterator<Copy> remaining = copies.iterator();
         @Nullable Copy damaged = null;
@@ -99,7 +105,6 @@ final class RegisterCopies {
         SalvagedVersionReader version = SalvagedVersionReader.of(key, value);
         if (!version.isDeleted()) {
             version.info();
-            version.options();
         }
         return version;
     }

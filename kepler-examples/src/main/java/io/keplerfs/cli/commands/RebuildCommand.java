@@ -174,6 +174,8 @@ public final class RebuildCommand implements Callable<Integer> {
                 json.addProperty("outcome", result.outcome().name());
                 json.addProperty("detail", result.detail());
                 wrong.add(json);
+            } else if (!result.detail().isEmpty()) {
+                output.note(result.file().bucket() + "/" + result.file().key() + ": " + result.detail());
             }
         }
 

@@ -1,0 +1,146 @@
+package io.keplerfs.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Versions;
+import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.admin.Salvage;
+import io.keplerfs.admin.Salvage.Outcome;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores buckets that keep versions from the directory of a stopped node, through the remote client as the command line does. */
+class VersionSalvageTest {
+
+    private static final Notes HEAVY = Notes.NONE.with("ballast", "x".repeat(20_000));
+    private static final Hold LEGAL = Hold.NONE.withLegal(true);
+
+    @TempDir
+    private Path home;
+
+    private KeplerNode start(String name) throws IOException {
+        return KeplerNode.start(
+                KeplerOptions.local(name, home.resolve(name)).httpPort(0).build());
+    }
+
+    private static void fill(KeplerCluster cluster) throws IOException {
+        cluster.createBucket("held", BucketSettings.DEFAULTS.withNote("owner", "ada"));
+        Bucket held = cluster.bucket("held");
+        held.put("a", "before versioning".getBytes(UTF_8));
+        cluster.changeBucket(
+                "held", settings -> settings.withVersioning(Versioning.ON).withHolds());
+        held.annotate("a", Optional.empty(), notes -> notes.withHold(LEGAL));
+        for (int number = 0; number < 20; number++) {
+            held.put(
+                    "a",
+                    ("version " + number).getBytes(UTF_8),
+                    PutOptions.defaults().withNotes(number < 6 ? HEAVY.withHold(LEGAL) : Notes.NONE));
+        }
+        held.delete("a");
+        PartUpload upload = held.beginParts(
+                "parts", PutOptions.defaults().withContentType("text/plain").withNotes(HEAVY));
+        for (int number : List.of(2, 5)) {
+            upload.put(
+                    number,
+                    new ByteArrayInputStream(("part " + number).getBytes(UTF_8)),
+                    PutOptions.defaults().withNotes(Notes.NONE.withTag("tag " + number)));
+        }
+        upload.complete(upload.parts().stream().map(PartInfo::choice).toList(), PutOptions.defaults());
+
+        cluster.createBucket("suspended", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+        cluster.bucket("suspended").put("b", "kept".getBytes(UTF_8));
+        cluster.changeBucket("suspended", settings -> settings.withVersioning(Versioning.SUSPENDED));
+    }
+
+    /** All that a restore must keep. */
+    private static List<Object> describe(KeplerCluster cluster) throws IOException {
+        List<Object> all = new ArrayList<>();
+        for (BucketInfo bucket : cluster.buckets()) {
+            all.add(bucket.settings());
+            Versions versions = cluster.bucket(bucket.name()).versions();
+            for (FileVersion version : versions.list("")) {
+                FileInfo file = version.file();
+                all.add(List.of(
+                        file.key(),
+                        file.version(),
+                        file.versioned(),
+                        version.marker(),
+                        file.contentType(),
+                        file.notes().hashCode()));
+                if (!version.marker()) {
+                    FileSnapshot snapshot = versions.snapshot(file.key(), file.version(), GetOptions.defaults());
+                    all.add(new String(
+                            snapshot.readAsync(0, (int) file.sizeBytes()).join(), UTF_8));
+                    snapshot.partsAsync().join().forEach(part -> all.add(List.of(part.choice(), part.sizeBytes())));
+                }
+            }
+        }
+        return all;
+    }
+
+    @Test
+    void settingsVersionsMarkersHoldsAndPartsComeBack() throws IOException {
+        List<Object> expected;
+        try (KeplerNode lost = start("lost")) {
+            fill(lost.cluster());
+            expected = describe(lost.cluster());
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh");
+                KeplerCluster remote =
+                        KeplerCluster.connect(fresh.httpUri().orElseThrow().toString())) {
+            List<Outcome> first = new ArrayList<>();
+            List<Outcome> second = new ArrayList<>();
+            salvage.restoreInto(remote, result -> first.add(result.outcome()));
+            salvage.restoreInto(remote, result -> second.add(result.outcome()));
+
+            assertThat(describe(fresh.cluster())).isEqualTo(expected);
+            assertThat(first).hasSize(24).containsOnly(Outcome.RESTORED);
+            assertThat(second).hasSize(24).containsOnly(Outcome.ALREADY_PRESENT);
+            assertThat(salvage.summary().unreadable()).isEmpty();
+        }
+    }
+
+    @Test
+    void aLostPageIsReportedAndTheOtherVersionsAreFound() throws IOException {
+        try (KeplerNode lost = start("lost")) {
+            fill(lost.cluster());
+            NodeAdmin.of(lost).backup(home.resolve("backup.db"));
+        }
+
+        try (Salvage withoutChunks = Salvage.open(List.of(home.resolve("backup.db")))) {
+            List<FileInfo> found = new ArrayList<>();
+            withoutChunks.forEach(found::add);
+
+            assertThat(found).hasSizeBetween(15, 22);
+            assertThat(withoutChunks.summary().unreadable())
+                    .singleElement()
+                    .asString()
+                    .contains("older versions", "held/a");
+        }
+    }
+}
