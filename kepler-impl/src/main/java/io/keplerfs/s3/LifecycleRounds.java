@@ -61,7 +61,6 @@ final class LifecycleRounds implements AutoCloseable {
         removers.allowCoreThreadTimeOut(true);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the task handles its failures, and ends with the executor
     void start() {
         long pauseMillis = Comparators.min(round, LONGEST_PAUSE).toMillis();
         walker.scheduleWithFixedDelay(this::walkDueBuckets, pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);

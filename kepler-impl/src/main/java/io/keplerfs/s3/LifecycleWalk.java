@@ -151,7 +151,7 @@ final class LifecycleWalk {
             } catch (PreconditionFailedException overtaken) {
                 Optional<FileInfo> present =
                         bucket.versions().find(version.key(), Optional.empty()).map(FileVersion::file);
-                if (attempt == MAX_ATTEMPTS || present.isEmpty() || !isWrittenAfter(present.get(), newest, version)) {
+                if (attempt == MAX_ATTEMPTS || present.isEmpty() || !isNewWrite(present.get(), newest, version)) {
                     throw overtaken;
                 }
                 newest = present.get();
@@ -160,17 +160,15 @@ final class LifecycleWalk {
     }
 
     /** False if a client has removed newer versions to bring an older one back. */
-    private static boolean isWrittenAfter(FileInfo present, FileInfo seen, FileInfo expired) {
-        return present.modifiedAt().isAfter(seen.modifiedAt())
-                && present.modifiedAt().isAfter(expired.modifiedAt());
+    private static boolean isNewWrite(FileInfo present, FileInfo seen, FileInfo expired) {
+        return !present.version().equals(expired.version())
+                && !present.modifiedAt().isBefore(seen.modifiedAt());
     }
 
     private void remove(FileInfo version, FileInfo newest) throws KeplerException {
+        DeleteOptions unchanged = DeleteOptions.defaults().withIfMatch(newest.etag());
         if (bucket.versions()
-                .delete(
-                        version.key(),
-                        version.version(),
-                        DeleteOptions.defaults().withIfMatch(newest.etag()))
+                .delete(version.key(), version.version(), unchanged)
                 .isPresent()) {
             removed.incrementAndGet();
         }

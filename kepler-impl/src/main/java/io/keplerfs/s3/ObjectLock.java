@@ -17,8 +17,8 @@ final class ObjectLock {
     private static final String ON = "ON";
     private static final String OFF = "OFF";
 
-    private static final Function<BucketInfo, Optional<Optional<DefaultRetention>>> DEFAULTS =
-            BucketDocument.OBJECT_LOCK.reader(DefaultRetention::of);
+    private static final Function<BucketInfo, Optional<Xml>> PARSED =
+            BucketDocument.OBJECT_LOCK.reader(Function.identity());
 
     private ObjectLock() {}
 
@@ -124,8 +124,8 @@ final class ObjectLock {
 
     /** Gives notes without a retention the default one of the bucket. */
     static Notes withDefault(Notes notes, Call call) {
-        return DEFAULTS.apply(call.bucketInfo())
-                .flatMap(rule -> rule)
+        return PARSED.apply(call.bucketInfo())
+                .flatMap(DefaultRetention::of)
                 .filter(rule -> notes.hold().mode() == Hold.Mode.NONE)
                 .map(rule -> rule.from(call.now()).replaceIn(notes))
                 .orElse(notes);

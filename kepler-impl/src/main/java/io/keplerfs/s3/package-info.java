@@ -10,6 +10,8 @@
  * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
  * buckets:   Buckets, BucketVersioning, Listing;  BucketDocument (all settings that are documents)
+ * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
+ * lifecycle: BucketLifecycle → Lifecycle (LifecycleRule). LifecycleRounds → LifecycleWalk → ExpiredVersions
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
  * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again
  * </pre>

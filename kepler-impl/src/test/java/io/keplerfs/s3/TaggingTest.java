@@ -72,7 +72,7 @@ class TaggingTest {
 
         ANN.get(object + "?tagging&versionId=" + old).send().has("TagSet/Tag/Key", "a");
         ANN.get(object + "?tagging").send().has("TagSet/Tag");
-        ANN.delete(object).send();
+        ANN.delete(object).send().hasStatus(204);
         ANN.put(object + "?tagging").body(tagging()).send().isError(S3Error.NO_SUCH_KEY);
     }
 
