@@ -1,5 +1,8 @@
 package io.keplerfs.s3;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -138,7 +141,7 @@ final class Call {
         if (length > most) {
             throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.because("the body has " + length + " bytes, allowed are " + most);
         }
-        Consumer<byte[]> complete = bytes -> exchange.attempt(() -> next.accept(verified.bytes(bytes)));
+        Consumer<byte[]> complete = bytes -> then(requireSameBucket(), same -> next.accept(verified.bytes(bytes)));
         exchange.receive(
                 length < 0 ? CollectedBody.upTo((int) most, complete) : new CollectedBody((int) length, complete));
     }
@@ -171,7 +174,18 @@ final class Call {
         exchange.transfers = true;
         BodyPipe pipe = refusing(exchange::newPipe);
         exchange.receive(pipe);
-        return pipe;
+        return new CheckedEnd(pipe, this::requireSameBucket);
+    }
+
+    /** The client decides how long its body takes. It must not reach a bucket that another user has made under this name meanwhile. */
+    private CompletableFuture<Boolean> requireSameBucket() {
+        BucketInfo atStart = bucketInfo;
+        return atStart == null
+                ? completedFuture(true)
+                : context.findBucket(atStart.name())
+                        .thenCompose(present -> present.createdAt().equals(atStart.createdAt())
+                                ? completedFuture(true)
+                                : failedFuture(S3Error.NO_SUCH_BUCKET.because("the bucket was deleted meanwhile")));
     }
 
     /** The error for a failure that does not end the request. An unexpected one is logged. */

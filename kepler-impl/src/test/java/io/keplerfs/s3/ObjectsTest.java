@@ -213,6 +213,25 @@ class ObjectsTest {
         announce.apply("If-Match", etag).hasStatus(100);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 300_000})
+    void aSlowPutDoesNotReachTheNextBucketOfThatName(int size) throws IOException {
+        String content = "x".repeat(size);
+        try (S3Client.Connection slow = ANN.connect()) {
+            slow.say(ANN.put(object)
+                            .body(content)
+                            .header("Expect", "100-continue")
+                            .head())
+                    .answer()
+                    .hasStatus(100);
+            ANN.delete(bucket).send().hasStatus(204);
+            BOB.put(bucket).send().isOk();
+
+            slow.say(content).answer().isError(S3Error.NO_SUCH_BUCKET);
+        }
+        BOB.get(bucket).send().isOk().has("Contents");
+    }
+
     @Test
     void aDeleteFollowsItsConditionAndOtherwiseIgnoresAMissingKey() {
         String etag = ANN.put(object).send().header("ETag");
