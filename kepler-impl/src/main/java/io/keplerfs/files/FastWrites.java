@@ -15,7 +15,6 @@ import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.Registers;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
@@ -25,9 +24,7 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -178,7 +175,8 @@ final class FastWrites {
             CompletableFuture<RegisterValue> stored = node.store().write(tables -> {
                 RegisterValue unrelated =
                         new RegisterValue(version, ballot.time(), List.of(), 0, write.tombstone(), write.payload());
-                List<RegisterValue.PastWrite> known = known(tables, key, latestKnown(unrelated, isRetry));
+                List<RegisterValue.PastWrite> known =
+                        new FastWriteAncestors(node, seen).of(tables, key, unrelated, isRetry);
                 RegisterValue value =
                         new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
                 removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
@@ -207,35 +205,6 @@ final class FastWrites {
         keysWithPending.add(pending.key());
         tables.putPendingWrite(pending);
         tables.enqueue(task(pending.key(), pending.id()));
-    }
-
-    /**
-     * If the request comes late, this node can know versions that are newer. The clocks of nodes differ a little. After a crash
-     * the ballots of versions are ahead of the time, so they tell nothing about a write that was taken just now.
-     */
-    private long latestKnown(RegisterValue written, boolean isRetry) {
-        long latest = Manifest.writtenOf(written).clusterMillis() + (isRetry ? 0 : Registers.NEW.toMillis() / 2);
-        return latest >= node.nowMillis() ? Long.MAX_VALUE : latest;
-    }
-
-    /** The versions that the writer has probably seen, latest first: the one that this node shows, and those before it. */
-    private List<RegisterValue.PastWrite> known(Store.Snapshot tables, RegisterKey key, long latestMillis) {
-        Set<RegisterValue.PastWrite> versions = new LinkedHashSet<>();
-        RegisterValue shown = CurrentVersionReader.localValue(tables, key);
-        if (!shown.isNone()) {
-            versions.add(shown.asPastWrite());
-        }
-        if (find(tables, key, shown.id()).isPresent()) {
-            versions.addAll(shown.ancestors());
-        }
-        seen.of(key).ifPresent(versions::add);
-        versions.removeIf(version -> version.millis() > latestMillis);
-        List<RegisterValue.PastWrite> known = new ArrayList<>(versions);
-        while (known.size() > RegisterValue.MAX_ANCESTORS) {
-            // The last version came from the owners. The others were written here since.
-            known.remove(known.size() - 2);
-        }
-        return known;
     }
 
     /** Removes pending writes that a later write through this node knew. No other node has seen them. */

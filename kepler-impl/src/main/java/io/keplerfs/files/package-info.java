@@ -1,14 +1,14 @@
 /**
- * Files as one node serves them: puts, gets, deletes, listings, fast writes and conflicts.
+ * Files as one node serves them: puts, gets, deletes, listings, versions, fast writes and conflicts.
  *
  * <p>Every file has a register. The register's newest value is the current version of the file, a {@link Manifest}. It holds the
  * content of a small file. Larger files are stored in chunks, and the manifest lists the ids of these. A list that is too long for
- * the manifest is stored in index chunks.
+ * the manifest is stored in index chunks. In a bucket that keeps versions, the value is a whole {@link History}.
  *
  * <pre>
  * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)
  *   chunks     → ChunkedPut.run (the stages in order) → RunningUploads.begin → StreamChunker → Upload → ChunkWriter (package replication)
- *   commit     → ManifestCommitter → Registers.change (package register)
+ *   commit     → HistoryWriter → HistoryCommit (applies NewVersion) → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
  *
  * copy     EmbeddedBucket → FileJoiner → ChunkedPut → Join → Upload → StoredChunkPins (package replication)
@@ -21,13 +21,18 @@
  * get      EmbeddedBucket → FileGet.run (the stages in order) → CurrentVersionReader → Registers.read → EmbeddedFileSnapshot
  *   stream     → ChunkStream → FileRangeReader → ChunkOffsets (finds the chunk) → ChunkFetcher (package replication)
  *
- * delete   EmbeddedBucket → FileWriter.delete → ManifestCommitter → Registers.change (writes a tombstone)
+ * delete   EmbeddedBucket → FileWriter.delete → the commit of a put (writes a tombstone or a marker)
  *   chunks     AcceptorServer, at each owner of the register → ReleaseTask → ReplacedVersionCleanup → ChunkHandoff.release
  *              → an hour later GarbageCollector (package repair)
+ *
+ * versions EmbeddedVersions → HistoryReader, VersionLister; HistoryWriter (removals, notes, and pages of older versions)
+ *
+ * buckets  EmbeddedCluster → BucketChanges (commits, and tells all nodes) → BucketCatalog (the cache of each node)
  *
  * changes  EmbeddedBucket → ChangeFeed → Registers.changes (which keys), Registers.readSettled (their versions)
  *
  * merge    FormerClusterFiles (reads the registers of a former cluster) → FastWrites → Registers.change
+ *   versions   → HistoryDelivery → HistoryMerge
  * </pre>
  */
 @NullMarked

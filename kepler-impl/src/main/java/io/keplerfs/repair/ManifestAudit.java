@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
 
-    /** Registers read at a time, about 10 MB with the largest inline files. */
-    private static final int PAGE = 200;
+    /** Registers read at a time, about 4 MB if each has many versions. */
+    private static final int PAGE = 50;
     /** Versions that are audited at the same time. Their renewals share messages. */
     private static final int BATCH = 32;
 
