@@ -10,6 +10,10 @@
  * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
  * buckets:   Buckets, BucketVersioning, Listing;  BucketDocument (all settings that are documents)
+ * read:      ObjectName → ObjectRead (ReadConditions, ObjectPart), ObjectAttributes
+ * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
+ * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
+ * cipher:    EncryptionKeys (KeyFile, BucketEncryption) → Encryption (WrappingKey, DataKey) → Keystream, DecryptedSnapshot
  * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
  * lifecycle: BucketLifecycle → Lifecycle (LifecycleRule). LifecycleRounds → LifecycleWalk → ExpiredVersions
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
