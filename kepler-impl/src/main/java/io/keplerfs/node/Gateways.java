@@ -92,6 +92,7 @@ final class Gateways {
                                 options.s3(),
                                 cluster,
                                 access.authenticator(),
+                                gateway.clusterMillis(),
                                 random,
                                 access.settings().auditWrites())
                         .listen()

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
 /** Finds what has expired in a listing of versions, page by page. Its memory does not grow with the listing. For one thread. */
 final class ExpiredVersions {
     private final Lifecycle lifecycle;
-    private final Instant now;
+    private final LifecycleTime now;
 
     /** The newest version of the key that the listing is at. */
     private @Nullable FileVersion newest;
 
-    private Instant lastWrittenAt = Instant.MAX;
+    /** The version before this one in the listing, which has replaced it. */
+    private @Nullable FileInfo successor;
+
     private long noncurrent;
 
     /**
@@ -28,7 +30,7 @@ final class ExpiredVersions {
      */
     record Expired(FileVersion version, FileInfo newest) {}
 
-    ExpiredVersions(Lifecycle lifecycle, Instant now) {
+    ExpiredVersions(Lifecycle lifecycle, LifecycleTime now) {
         this.lifecycle = lifecycle;
         this.now = now;
     }
@@ -44,7 +46,7 @@ final class ExpiredVersions {
             } else {
                 judgeNoncurrent(version).ifPresent(expired::add);
             }
-            lastWrittenAt = version.file().modifiedAt();
+            successor = version.file();
         }
         if (page.next().isEmpty()) {
             endKey().ifPresent(expired::add);
@@ -54,11 +56,11 @@ final class ExpiredVersions {
 
     private Optional<Expired> judgeNoncurrent(FileVersion version) {
         FileInfo file = version.file();
-        if (newest == null || !newest.file().key().equals(file.key())) {
+        if (newest == null || successor == null || !newest.file().key().equals(file.key())) {
             return Optional.empty();
         }
-        Instant replacedAt = Comparators.max(lastWrittenAt, file.modifiedAt());
-        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, now)
+        Instant replacedAt = Comparators.max(successor.modifiedAt(), file.modifiedAt());
+        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, now.forVersion(successor))
                 ? Optional.of(new Expired(version, newest.file()))
                 : Optional.empty();
     }
@@ -67,8 +69,8 @@ final class ExpiredVersions {
     private Optional<Expired> endKey() {
         return Optional.ofNullable(newest)
                 .filter(last -> last.marker()
-                        ? noncurrent == 0 && lifecycle.hasLoneMarkerExpired(last.file(), now)
-                        : lifecycle.hasExpired(last.file(), now))
+                        ? noncurrent == 0 && lifecycle.hasLoneMarkerExpired(last.file(), now.forVersion(last.file()))
+                        : lifecycle.hasExpired(last.file(), now.forVersion(last.file())))
                 .map(last -> new Expired(last, last.file()));
     }
 }

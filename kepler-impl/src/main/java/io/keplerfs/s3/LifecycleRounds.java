@@ -10,14 +10,13 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,14 +42,14 @@ final class LifecycleRounds implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     private final KeplerCluster cluster;
-    private final InstantSource clock;
+    private final Supplier<LifecycleTime> clock;
     private final Duration day;
     private final Duration round;
     private final ScheduledExecutorService walker;
     private final ThreadPoolExecutor removers;
 
     /** @param day how long a day of the rules lasts */
-    LifecycleRounds(KeplerCluster cluster, InstantSource clock, Duration day, ThreadFactory threads) {
+    LifecycleRounds(KeplerCluster cluster, Supplier<LifecycleTime> clock, Duration day, ThreadFactory threads) {
         this.cluster = cluster;
         this.clock = clock;
         this.day = day;
@@ -85,13 +84,14 @@ final class LifecycleRounds implements AutoCloseable {
     private boolean isDue(BucketInfo bucket) {
         Long last = Longs.tryParse(bucket.settings().notes().getOrDefault(LAST_ROUND, ""));
         return BucketDocument.LIFECYCLE.text(bucket.settings()).isPresent()
-                && (last == null || Math.abs(clock.millis() - last) >= round.toMillis());
+                && (last == null || Math.abs(clock.get().wall().toEpochMilli() - last) >= round.toMillis());
     }
 
     private void walk(BucketInfo seen) throws KeplerException, InterruptedException {
-        Instant now = clock.instant();
-        BucketInfo claimed =
-                cluster.replaceSettings(seen, seen.settings().withNote(LAST_ROUND, Long.toString(now.toEpochMilli())));
+        LifecycleTime now = clock.get();
+        BucketInfo claimed = cluster.replaceSettings(
+                seen,
+                seen.settings().withNote(LAST_ROUND, Long.toString(now.wall().toEpochMilli())));
         Lifecycle rules = BucketLifecycle.of(claimed).orElseThrow().withDay(day);
         new LifecycleWalk(cluster, claimed, rules, now, removers).run(ListOptions.MAX_PAGE_SIZE);
     }

@@ -14,7 +14,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.VersionPage;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +43,7 @@ final class LifecycleWalk {
     private final BucketInfo info;
     private final Bucket bucket;
     private final Lifecycle lifecycle;
-    private final Instant now;
+    private final LifecycleTime now;
     private final ExecutorService removers;
 
     private final AtomicLong removed = new AtomicLong();
@@ -52,7 +51,8 @@ final class LifecycleWalk {
     private volatile @Nullable KeplerException lastFailure;
 
     /** @param removers its threads limit how many keys are changed at a time */
-    LifecycleWalk(KeplerCluster cluster, BucketInfo info, Lifecycle lifecycle, Instant now, ExecutorService removers) {
+    LifecycleWalk(
+            KeplerCluster cluster, BucketInfo info, Lifecycle lifecycle, LifecycleTime now, ExecutorService removers) {
         this.cluster = cluster;
         this.info = info;
         this.bucket = cluster.bucket(info.name());
@@ -106,7 +106,7 @@ final class LifecycleWalk {
             PartUploadPage page = bucket.partUploads().listPage(options.get());
             inParallel(
                     page.uploads().stream()
-                            .filter(upload -> lifecycle.hasUploadExpired(upload, now))
+                            .filter(upload -> lifecycle.hasUploadExpired(upload, now.wall()))
                             .toList(),
                     upload -> {
                         bucket.partUploads().get(upload.key(), upload.id()).abort();

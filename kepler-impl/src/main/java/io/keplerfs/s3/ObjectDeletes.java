@@ -10,9 +10,7 @@ import io.keplerfs.web.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.random.RandomGenerator;
 
 /** Serves DeleteObject and DeleteObjects. */
 final class ObjectDeletes {
@@ -140,7 +138,7 @@ final class ObjectDeletes {
             case OFF -> deleteCurrent(call, target.key, options, Optional.empty());
             case SUSPENDED -> deleteCurrent(call, target.key, options, Optional.of(BucketVersioning.NULL_ID));
             case ON -> {
-                VersionId id = newMarkerId(call.context().random);
+                VersionId id = call.context().newVersionId();
                 yield deleteCurrent(call, target.key, options.withVersion(id), Optional.of(id.toString()));
             }
         };
@@ -150,13 +148,6 @@ final class ObjectDeletes {
             Call call, String key, DeleteOptions options, Optional<String> marker) {
         return call.delete(options, attempt -> call.bucket().deleteAsync(key, attempt))
                 .thenApply(existed -> marker);
-    }
-
-    /** The answer names the marker, and a delete does not return it. The id holds no time, because only the store knows the cluster's. */
-    private static VersionId newMarkerId(RandomGenerator random) {
-        byte[] seed = new byte[16];
-        random.nextBytes(seed);
-        return new VersionId(UUID.nameUUIDFromBytes(seed));
     }
 
     private static CompletableFuture<Optional<String>> deleteVersion(Call call, String key, VersionId version) {

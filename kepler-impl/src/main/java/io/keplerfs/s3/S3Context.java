@@ -10,12 +10,14 @@ import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.Users;
 import io.keplerfs.values.S3Options;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.web.WebExchange;
 import io.keplerfs.web.WebServer;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Holds what all requests to one endpoint share. Thread-safe. */
@@ -30,6 +32,7 @@ final class S3Context {
     final RequestLog log;
     final Semaphore anonymousLookups = new Semaphore(Dispatcher.MOST_ANONYMOUS_LOOKUPS);
     private final KeyCache keys;
+    private final LongSupplier clusterMillis;
 
     /** Starts anywhere, so that the ids of nodes and of their runs differ. */
     private final AtomicLong requestIds;
@@ -39,11 +42,13 @@ final class S3Context {
             S3Options options,
             KeplerCluster cluster,
             Authenticator authenticator,
+            LongSupplier clusterMillis,
             RandomGenerator random,
             boolean auditsWrites) {
         this.server = server;
         this.options = options;
         this.cluster = cluster;
+        this.clusterMillis = clusterMillis;
         this.random = random;
         this.authentication = new Authentication(authenticator, server.options().wallClock(), options.signatureV2());
         this.keys = authenticator.keys();
@@ -56,6 +61,11 @@ final class S3Context {
     /** The users as the node knows them now. */
     Users users() {
         return keys.users();
+    }
+
+    /** For a write whose answer names its id. The time in it lets the store find the version, and recognise a retry. */
+    VersionId newVersionId() {
+        return VersionId.notBefore(clusterMillis.getAsLong(), random.nextLong());
     }
 
     String newRequestId() {

@@ -11,6 +11,7 @@ import io.keplerfs.web.WebService;
 import io.netty.handler.codec.http.HttpRequest;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Serves the S3 API of docs/s3.md for one cluster, on a port of a {@link WebServer}. */
@@ -19,6 +20,7 @@ public final class S3Gateway implements WebService {
     private final LifecycleRounds lifecycle;
 
     /**
+     * @param clusterMillis time of the cluster, which version ids hold
      * @param random unpredictable and thread-safe
      * @param auditsWrites whether the audit log also gets every change of an object
      */
@@ -27,12 +29,13 @@ public final class S3Gateway implements WebService {
             S3Options options,
             KeplerCluster cluster,
             Authenticator authenticator,
+            LongSupplier clusterMillis,
             RandomGenerator random,
             boolean auditsWrites) {
-        this.context = new S3Context(server, options, cluster, authenticator, random, auditsWrites);
+        this.context = new S3Context(server, options, cluster, authenticator, clusterMillis, random, auditsWrites);
         this.lifecycle = new LifecycleRounds(
                 cluster,
-                server.options().wallClock(),
+                () -> new LifecycleTime(server.now(), clusterMillis.getAsLong()),
                 options.lifecycleDay(),
                 server.options().threads());
     }

@@ -45,7 +45,7 @@ class SpringPageTest {
     @Test
     void everyNamedPropertyExists() throws IOException {
         String metadata = Files.readString(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json"));
-        assertThat(Pattern.compile("(?<=`)kepler\\.[a-z.-]+")
+        assertThat(Pattern.compile("(?<=`)kepler\\.[a-z0-9.-]+")
                         .matcher(page)
                         .results()
                         .map(MatchResult::group))

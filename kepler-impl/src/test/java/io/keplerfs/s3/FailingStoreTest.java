@@ -63,7 +63,8 @@ class FailingStoreTest {
                 InstantSource.system(),
                 Optional::empty,
                 true);
-        int port = new S3Gateway(server, S3Options.DEFAULT.withPort(0), cluster, noKeys, new Random(0), false).listen();
+        int port = new S3Gateway(server, S3Options.DEFAULT.withPort(0), cluster, noKeys, () -> 0, new Random(0), false)
+                .listen();
         client = new S3Client(URI.create("http://127.0.0.1:" + port), "", "");
     }
 

@@ -17,7 +17,6 @@ import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -55,6 +54,14 @@ class LifecycleWalkTest {
 
     /** Has pages of two. The client acts once: after the walk has judged a page, and before it removes anything. */
     private void walk(Bucket bucket, int daysLater, Callable<?> client) throws Exception {
+        walk(bucket, at(Instant.now().plus(Duration.ofDays(daysLater))), client);
+    }
+
+    private static LifecycleTime at(Instant now) {
+        return new LifecycleTime(now, now.toEpochMilli());
+    }
+
+    private void walk(Bucket bucket, LifecycleTime now, Callable<?> client) throws Exception {
         BucketInfo info = cluster.bucketInfo(bucket.name());
         FutureTask<?> once = new FutureTask<>(client);
         ExecutorService removers = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>()) {
@@ -64,13 +71,7 @@ class LifecycleWalkTest {
             }
         };
         try {
-            new LifecycleWalk(
-                            cluster,
-                            info,
-                            BucketLifecycle.of(info).orElseThrow(),
-                            Instant.now().plus(Duration.ofDays(daysLater)),
-                            removers)
-                    .run(2);
+            new LifecycleWalk(cluster, info, BucketLifecycle.of(info).orElseThrow(), now, removers).run(2);
         } finally {
             removers.shutdown();
         }
@@ -219,10 +220,23 @@ class LifecycleWalkTest {
         assertThat(versions(bucket)).isEmpty();
     }
 
+    @Test
+    void aWallClockThatIsYearsAheadExpiresNothing() throws Exception {
+        Bucket bucket = withRules(ANN.newBucket(), "<Expiration><Days>3</Days></Expiration>");
+        put(bucket, "a");
+
+        walk(
+                bucket,
+                new LifecycleTime(Instant.now().plus(Duration.ofDays(3650)), System.currentTimeMillis()),
+                () -> null);
+        assertThat(versions(bucket)).hasSize(1);
+        walk(bucket, 5);
+        assertThat(versions(bucket)).isEmpty();
+    }
+
     private static void round(int node, Bucket bucket, Instant now) throws IOException {
         KeplerCluster cluster = S3Cluster.NODES.get(node).cluster();
-        try (LifecycleRounds rounds =
-                new LifecycleRounds(cluster, InstantSource.fixed(now), Duration.ofDays(1), Thread::new)) {
+        try (LifecycleRounds rounds = new LifecycleRounds(cluster, () -> at(now), Duration.ofDays(1), Thread::new)) {
             rounds.walkIfDue(cluster.bucketInfo(bucket.name()));
         }
     }
