@@ -45,6 +45,7 @@ import picocli.CommandLine.Spec;
             "A target is one of these:",
             "  local [nodes=3] [jar=FILE] [jvm=OPTION...] [set=VARIABLE=VALUE...]   new processes, called over HTTP",
             "                           with -Xmx512m, and with kepler.options unless jvm names other options",
+            "                           api=s3,http gives them a secret and a key, and makes a target of each API",
             "  embedded [nodes=3]       new nodes in this process, called through the Java API",
             "  http url=URL,...         a running cluster. Reads KEPLER_KEY and KEPLER_CA_FILE",
             "  s3 url=URL,...           reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_CA_BUNDLE",
@@ -55,6 +56,7 @@ import picocli.CommandLine.Spec;
             "Examples:",
             "  kepler bench --html report.html",
             "  kepler bench -w '4KiB clients=32 ops=put,get' -t 'local name=new' -t 'local name=old jar=old.jar'",
+            "  kepler bench -w '4KiB clients=32 ops=put,get' -t 'local api=s3,http'",
             "  kepler bench -w '1GB files=1 ops=put,get' -t local -t 's3 url=http://127.0.0.1:9000 pids=4711'"
         })
 public final class BenchCommand implements Callable<Integer> {
@@ -172,7 +174,7 @@ public final class BenchCommand implements Callable<Integer> {
         url.ifPresent(urls -> lines.add(0, "http url=" + urls));
         List<Target> targets = (lines.isEmpty() ? Stream.of("local") : lines.stream())
                 .map(Description::new)
-                .map(line -> new Target(line, Servers.of(line, environment), timeout))
+                .flatMap(line -> Target.of(line, environment, timeout).stream())
                 .toList();
         if (targets.stream().map(Target::name).distinct().count() < targets.size()) {
             throw new IllegalArgumentException("two targets have the same name. Give each its own with name=TEXT");

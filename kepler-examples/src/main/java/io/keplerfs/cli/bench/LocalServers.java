@@ -3,11 +3,19 @@ package io.keplerfs.cli.bench;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.cli.daemon.FreePorts;
 import io.keplerfs.cli.daemon.NodeProcess;
+import io.keplerfs.values.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +23,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** A cluster of new processes on loopback, without a secret and so without TLS. */
+/**
+ * A cluster of new processes on loopback, without a secret and so without TLS. If its description names APIs, it has a secret and S3
+ * ports, and all clients show an access key.
+ */
 final class LocalServers implements Servers {
     private static final long POLL_MILLIS = 100;
 
@@ -25,10 +36,14 @@ final class LocalServers implements Servers {
     private final Map<String, String> sharedSettings = new HashMap<>();
     private final List<Node> nodes = new ArrayList<>();
 
-    private record Node(NodeProcess process, Endpoint endpoint, Path log) {}
+    private final boolean hasKeys;
+    private Optional<AccessKeys.Created> key = Optional.empty();
+
+    private record Node(NodeProcess process, Endpoint endpoint, Endpoint s3Endpoint, Path log) {}
 
     LocalServers(Description line) {
-        line.allowOnly("name", "nodes", "jar", "jvm", "set", "preload", "warmups");
+        line.allowOnly("name", "nodes", "jar", "jvm", "set", "api", "preload", "warmups");
+        hasKeys = line.text("api").isPresent();
         count = line.number("nodes", 3, MAX_NODES);
         jar = line.text("jar").map(Path::of);
         if (jar.isPresent() && !Files.isRegularFile(jar.get())) {
@@ -43,7 +58,7 @@ final class LocalServers implements Servers {
             }
             if (pair[0].startsWith("CLUSTER_SECRET") || pair[0].contains("_TLS_")) {
                 throw new IllegalArgumentException(
-                        "a local target has no secret and no TLS. Start such nodes yourself, and use an http target");
+                        "a local target takes no secret and no certificate. Start such nodes yourself, and use an http target");
             }
             sharedSettings.put(pair[0], pair[1]);
         }
@@ -59,30 +74,58 @@ final class LocalServers implements Servers {
         sharedSettings.put(
                 "SEEDS", gossipPorts.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")));
         sharedSettings.put("EXPECTED_NODES", Integer.toString(count));
+        if (hasKeys) {
+            sharedSettings.put("CLUSTER_SECRET", Secrets.random(new SecureRandom()));
+        }
         for (int i = 0; i < count; i++) {
             nodes.add(launch("node-" + (char) ('a' + i), gossipPorts.get(i), directory));
         }
         for (Node node : nodes) {
             awaitSettled(node, stop);
         }
+        if (hasKeys) {
+            key = Optional.of(createKey());
+        }
+    }
+
+    boolean isStarted() {
+        return !nodes.isEmpty();
+    }
+
+    private AccessKeys.Created createKey() throws IOException {
+        Rights rights = Rights.NONE
+                .with(Right.READ, Rights.EVERY_BUCKET)
+                .with(Right.WRITE, Rights.EVERY_BUCKET)
+                .with(Right.BUCKETS, Rights.EVERY_BUCKET);
+        String url = nodes.get(0).endpoint().url().toString();
+        try (KeplerCluster cluster = KeplerCluster.connect(url, Credentials.from(sharedSettings))) {
+            return ClusterAdmin.of(cluster)
+                    .accessKeys()
+                    .create(AccessKeyOptions.named("bench").withRights(rights));
+        }
     }
 
     private Node launch(String label, int gossipPort, Path directory) throws IOException {
         int httpPort = FreePorts.next();
+        int s3Port = hasKeys ? FreePorts.next() : 0;
         Map<String, String> settings = new HashMap<>(sharedSettings);
         settings.put("NODE_ID", label);
         settings.put("DATA_DIR", directory.resolve(label).toString());
         settings.put("HTTP_PORT", Integer.toString(httpPort));
+        settings.put("S3_PORT", Integer.toString(s3Port));
         settings.put("GOSSIP_PORT", Integer.toString(gossipPort));
         settings.put("TRANSFER_PORT", Integer.toString(FreePorts.next()));
         Path log = directory.resolve(label + ".log");
-        Endpoint endpoint = Endpoint.parse("http://127.0.0.1:" + httpPort, Optional.empty());
-        return new Node(NodeProcess.start(jar, jvmOptions, settings, log), endpoint, log);
+        return new Node(NodeProcess.start(jar, jvmOptions, settings, log), loopback(httpPort), loopback(s3Port), log);
+    }
+
+    private static Endpoint loopback(int port) {
+        return Endpoint.parse("http://127.0.0.1:" + port, Optional.empty());
     }
 
     private void awaitSettled(Node node, StopSignal stop) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-        RemoteClient client = new RemoteClient(node.endpoint(), new NativeApi("", Credentials.NONE));
+        RemoteClient client = new RemoteClient(node.endpoint(), new NativeApi("", Credentials.from(sharedSettings)));
         while (!isSettled(client)) {
             stop.sleep(POLL_MILLIS);
             for (Node each : nodes) {
@@ -113,7 +156,15 @@ final class LocalServers implements Servers {
 
     @Override
     public Client client(int number, String bucket) {
-        return new RemoteClient(nodes.get(number % count).endpoint(), new NativeApi(bucket, Credentials.NONE));
+        Credentials credentials = key.map(AccessKeys.Created::credentials).orElse(Credentials.NONE);
+        return new RemoteClient(nodes.get(number % count).endpoint(), new NativeApi(bucket, credentials));
+    }
+
+    Client s3Client(int number, String bucket) {
+        AccessKeys.Created pair = key.orElseThrow();
+        Map<String, String> variables =
+                Map.of("AWS_ACCESS_KEY_ID", pair.key().id(), "AWS_SECRET_ACCESS_KEY", pair.secret());
+        return new RemoteClient(nodes.get(number % count).s3Endpoint(), new S3Api(bucket, variables));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.keplerfs.cli.bench;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.cli.console.CommandEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -17,6 +18,7 @@ final class Target {
     private static final int PRELOADED_FILE_BYTES = 100;
     private static final int MAX_WARM_UPS = 1000;
 
+    private final String name;
     private final Description description;
     private final Servers servers;
     private final Duration timeout;
@@ -29,7 +31,8 @@ final class Target {
     private double startSeconds = Double.NaN;
     private double idleBytes = Double.NaN;
 
-    Target(Description description, Servers servers, Duration timeout) {
+    private Target(String name, Description description, Servers servers, Duration timeout) {
+        this.name = name;
         this.description = description;
         this.servers = servers;
         this.timeout = timeout;
@@ -43,8 +46,21 @@ final class Target {
         }
     }
 
+    /** A line describes one target, or one for each API of a local cluster. */
+    static List<Target> of(Description line, CommandEnvironment environment, Duration timeout) {
+        String name = line.text("name").orElse(line.firstWord());
+        Servers servers = Servers.of(line, environment);
+        List<String> apis = line.list("api", ",");
+        if (servers instanceof LocalServers cluster && !apis.isEmpty()) {
+            return apis.stream()
+                    .map(api -> new Target(name + "-" + api, line, LocalApi.of(cluster, api, line), timeout))
+                    .toList();
+        }
+        return List.of(new Target(name, line, servers, timeout));
+    }
+
     String name() {
-        return description.text("name").orElse(description.firstWord());
+        return name;
     }
 
     /** How often this target runs the warm-up. A JVM needs longer than a server that was compiled ahead. */

@@ -206,6 +206,8 @@ class BenchTest {
                 "-w=1B rate=1 rate=2",
                 "-t=ftp",
                 "-t=local set=CLUSTER_SECRET=x",
+                "-t=local api=ftp",
+                "-t=local api=s3,s3",
                 "-t=s3",
                 "-t=s3 url=http://a:b@c",
                 "-t=http url=http://a pids=x",

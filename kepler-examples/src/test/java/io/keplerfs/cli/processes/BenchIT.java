@@ -68,6 +68,23 @@ class BenchIT {
     }
 
     @Test
+    void itComparesTheS3PortWithTheNativeApiOfTheSameNodes() throws Exception {
+        Daemon.Outcome outcome = Daemon.run(
+                Map.of(),
+                home.resolve("bench.log"),
+                "bench",
+                "--runs=1",
+                "--settle=0s",
+                "--dir=" + home.resolve("work"),
+                "-w=100kB files=2 time=1ms warmup=0s",
+                "-t=local nodes=1 api=s3,http jvm=-XX:TieredStopAtLevel=1");
+
+        assertThat(outcome.exitCode()).as(outcome.output()).isZero();
+        assertThat(outcome.output()).containsPattern("local-s3 is ready, (pids \\d+)\\Rlocal-http is ready, \\1");
+        assertThat(home.resolve("work")).isEmptyDirectory();
+    }
+
+    @Test
     void whenItIsStoppedItEndsItsNodesAndLeavesAClusterWithKeysAndHttpsAsItWas() throws Exception {
         try (Daemon node = secureNode().start()) {
             String url = "https://127.0.0.1:" + node.port("HTTP_PORT");
@@ -120,17 +137,9 @@ class BenchIT {
     }
 
     private Daemon secureNode() throws Exception {
-        String request =
-                " req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert";
-        assertThat(new ProcessBuilder("sh", "-c", ToolCheck.program("openssl") + request)
-                        .directory(home.toFile())
-                        .start()
-                        .waitFor())
-                .isZero();
-        return new Daemon("node-a", home, FreePorts.next(), 0, 0)
-                .with("CLUSTER_SECRET", Sha256.of(new SeededStream(1, 32)))
-                .with("HTTP_TLS_CERT", home.resolve("cert").toString())
-                .with("HTTP_TLS_KEY", home.resolve("key").toString());
+        return SelfSignedCertificate.createIn(home)
+                .giveTo(new Daemon("node-a", home, FreePorts.next(), 0, 0))
+                .with("CLUSTER_SECRET", Sha256.of(new SeededStream(1, 32)));
     }
 
     private void assertCleanedUp(String output) {
