@@ -56,6 +56,9 @@
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
     <axe.version>4.11.0</axe.version>
+    <!-- Clients that tests run against the S3 endpoint. -->
+    <awssdk.version>2.59.7</awssdk.version>
+    <minio.version>9.0.4</minio.version>
     <!-- The oldest versions that the optional parts work with. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring.version>6.2.19</spring.version>

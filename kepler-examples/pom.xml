@@ -39,6 +39,26 @@
       <groupId>com.deque.html.axe-core</groupId><artifactId>selenium</artifactId><version>${axe.version}</version><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${awssdk.version}</version><scope>test</scope>
+      <exclusions>
+        <!-- These are of Netty 4.1, and would be mixed with our 4.2. -->
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <!-- What the asynchronous client of that SDK needs beyond our Netty. -->
+      <groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty.version}</version><scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.minio</groupId><artifactId>minio</artifactId><version>${minio.version}</version><scope>test</scope>
+      <exclusions>
+        <!-- We have the first two. The session does not need Bouncy Castle. -->
+        <exclusion><groupId>com.google.guava</groupId><artifactId>guava</artifactId></exclusion>
+        <exclusion><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp</artifactId></exclusion>
+        <exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>

@@ -62,7 +62,12 @@ final class Daemon implements AutoCloseable {
     }
 
     String url() {
-        return "http://" + settings.getOrDefault("BIND_HOST", "127.0.0.1") + ":" + settings.get("HTTP_PORT");
+        return url("HTTP_PORT");
+    }
+
+    String url(String portVariable) {
+        String scheme = settings.containsKey("HTTP_TLS_CERT") ? "https" : "http";
+        return scheme + "://" + settings.getOrDefault("BIND_HOST", "127.0.0.1") + ":" + port(portVariable);
     }
 
     KeplerCluster connect() {
