@@ -16,6 +16,7 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
@@ -417,6 +418,18 @@ class VersionsTest {
                 .isEqualTo(id);
 
         assertThat(bucket.ids("a")).hasSize(71).endsWith(id);
+    }
+
+    @Test
+    void aRepeatedPutBringsNoRemovedVersionBack() {
+        bucket.set(Versioning.ON);
+        VersionId id = cluster.put(1, "a", SMALL).version();
+        IntStream.range(0, 70).forEach(later -> cluster.put(1, "a", SMALL));
+        bucket.remove("a", id);
+
+        assertThat(cluster.failureOf(cluster.putLater(2, "a", SMALL, PLAIN.retryOf(id))))
+                .isInstanceOf(IndeterminateException.class);
+        assertThat(bucket.ids("a")).doesNotContain(id);
     }
 
     @Test
