@@ -126,7 +126,7 @@ final class HistoryCommit implements ChangeFunction {
             IndeterminateException earlier = doubt;
             History next =
                     earlier == null ? edit.apply(current, history) : edit.applyInDoubt(current, history, earlier);
-            return next == history ? new Keep() : decide(current, history, next);
+            return next.equals(history) ? new Keep() : decide(current, history, next);
         } catch (KeplerException refusal) {
             afterRefusal = () -> failedFuture(refusal);
             return new Refuse(String.valueOf(refusal.getMessage()));

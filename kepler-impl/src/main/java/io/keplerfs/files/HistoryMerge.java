@@ -2,7 +2,6 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.common.collect.Iterables;
 import io.keplerfs.Durability;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
@@ -103,7 +102,8 @@ final class HistoryMerge {
                 .thenApply(found -> new Addition(History.of(found.value()), last, versions, new LinkedHashMap<>()))
                 .thenCompose(addition -> node.forEach(versions, version -> prepare(addition, version))
                         .thenCompose(prepared -> addition.lacking.isEmpty() ? completedFuture(null) : commit(addition)))
-                .thenRun(() -> last = Optional.of(Iterables.getLast(versions).id()));
+                .thenRun(() ->
+                        last = Optional.of(versions.get(versions.size() - 1).id()));
     }
 
     /** Pins the chunks anew, because owners in this cluster may have taken the old upload for dead. */

@@ -1,6 +1,5 @@
 package io.keplerfs.s3;
 
-
 import com.google.common.collect.ImmutableSortedMap;
 import io.keplerfs.Notes;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -17,7 +16,6 @@ import java.util.Optional;
  * <p>A salt tells the parts of an object apart. The object as a whole has the salt {@link #WHOLE}.
  */
 sealed interface Encryption {
-    Encryption NONE = new None();
 
     String WHOLE = "";
 

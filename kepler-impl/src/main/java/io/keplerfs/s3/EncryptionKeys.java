@@ -41,7 +41,7 @@ final class EncryptionKeys {
         asked.ifPresent(ofBucket::checkAllowed);
         return asked.or(() -> ofBucket.key(this))
                 .<Encryption>map(wrapping -> new Encryption.Aes(wrapping, new DataKey(randomBytes(DataKey.BYTES))))
-                .orElse(Encryption.NONE);
+                .orElseGet(Encryption.None::new);
     }
 
     /** Empty if the request leaves the choice to the bucket. */
@@ -106,7 +106,7 @@ final class EncryptionKeys {
             throw S3Error.INVALID_REQUEST.because(
                     "the request has a key of the client, but the object is not encrypted with one");
         }
-        return wrapped.map(this::unwrap).orElse(Encryption.NONE);
+        return wrapped.map(this::unwrap).orElseGet(Encryption.None::new);
     }
 
     private Encryption unwrap(WrappedKey wrapped) {

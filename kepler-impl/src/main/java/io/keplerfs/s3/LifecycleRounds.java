@@ -119,7 +119,9 @@ final class LifecycleRounds implements AutoCloseable {
     public void close() {
         walker.shutdownNow();
         removers.shutdownNow();
-        Uninterruptibles.awaitTerminationUninterruptibly(walker, CLOSE_TIMEOUT);
-        Uninterruptibles.awaitTerminationUninterruptibly(removers, CLOSE_TIMEOUT);
+        if (!Uninterruptibles.awaitTerminationUninterruptibly(walker, CLOSE_TIMEOUT)
+                || !Uninterruptibles.awaitTerminationUninterruptibly(removers, CLOSE_TIMEOUT)) {
+            log.warn("a round of lifecycle rules has not ended within {} s", CLOSE_TIMEOUT.toSeconds());
+        }
     }
 }
