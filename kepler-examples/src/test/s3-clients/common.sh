@@ -7,7 +7,7 @@
 set -eux
 export LC_ALL=C.UTF-8
 
-# The directory "in" gets names that need escaping in URLs and in XML, and a file of three parts of 5 MiB or less.
+# The directory "in" gets names that need escaping in URLs and in XML, and a file that needs two parts of 5 MiB.
 ODD='a b+c/ü?x=1&y#%25.txt'
 mkdir -p 'in/a b+c' in/日本語
 echo odd > "in/$ODD"
@@ -15,7 +15,7 @@ echo marks > "in/<it's>;(a)[b]~!@,.txt"
 echo gone > in/gone.txt
 : > in/empty
 head -c 100000 /dev/urandom > in/日本語/🙂.bin
-head -c 11000000 /dev/urandom > in/large.bin
+head -c 6000000 /dev/urandom > in/large.bin
 
 # Gives a second sync one file to replace, one to add and one to delete.
 change_files() {

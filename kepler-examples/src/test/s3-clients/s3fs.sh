@@ -11,6 +11,8 @@ trap 'cat s3fs.log; fusermount -uz mounted' EXIT
 ls mounted
 mountpoint mounted
 
+# s3fs uses parts only for twice their size.
+head -c 11000000 /dev/urandom > in/large.bin
 cp -r in mounted/first
 mv mounted/first mounted/in
 for tree in in mounted/in; do

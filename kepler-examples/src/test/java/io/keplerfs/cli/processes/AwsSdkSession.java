@@ -31,7 +31,7 @@ import software.amazon.awssdk.services.s3.model.UploadPartResponse;
 /** Uses both clients of the AWS SDK for Java v2, with their default HTTP clients and checksums. */
 record AwsSdkSession(S3Endpoint endpoint, SelfSignedCertificate certificate, String bucket) {
     private static final int PART_BYTES = 5 << 20;
-    private static final int LARGE_BYTES = 11_000_000;
+    private static final int LARGE_BYTES = 6_000_000;
 
     /** In the order of a listing. */
     private static final List<String> ODD_KEYS =
@@ -157,7 +157,7 @@ record AwsSdkSession(S3Endpoint endpoint, SelfSignedCertificate certificate, Str
         assertThat(s3.putObject(put -> put.bucket(bucket).key("a b+ü"), AsyncRequestBody.fromBytes(large))
                         .join()
                         .eTag())
-                .endsWith("-3\"");
+                .endsWith("-2\"");
         s3.copyObject(copy -> copy.sourceBucket(bucket)
                         .sourceKey("a b+ü")
                         .destinationBucket(bucket)

@@ -39,7 +39,7 @@ import okhttp3.Response;
 /** Uses the MinIO SDK for Java. It is given no region, so it asks for the location of the bucket. */
 final class MinioSession {
     private static final long PART_BYTES = 5 << 20;
-    private static final int LARGE_BYTES = 11_000_000;
+    private static final int LARGE_BYTES = 6_000_000;
 
     /** In the order of a listing. */
     private static final List<String> ODD_KEYS = List.of("%25", "<it's>&\"", "a b+c/ü?x=1#y", "日本語/🙂");

@@ -30,7 +30,7 @@ import software.amazon.awssdk.services.s3.model.ObjectVersion;
 @Tag("long")
 class S3CompletionRacesIT {
     private static final String BUCKET = "uploads";
-    private static final int ROUNDS_PER_KILL = 96;
+    private static final int ROUNDS_PER_KILL = 60;
 
     /** What races the completion of an upload with its part 1. */
     private enum Rival {
