@@ -47,7 +47,7 @@ public final class DeleteOptions {
         return with(changed -> changed.onlyIfPresent = true);
     }
 
-    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#tag() tag}. */
+    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#hasTag tag}. */
     public DeleteOptions withIfTag(String tag) {
         return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
     }

@@ -52,7 +52,7 @@ public record FileInfo(
         this(bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, Notes.NONE, false);
     }
 
-    /** The tag of the notes, or the {@link #etag()} if they have none. {@link PutOptions#withIfTag} compares it. */
+    /** The tag of the notes, or the {@link #etag()} if they have none. */
     public String tag() {
         return notes.tag().isEmpty() ? etag() : notes.tag();
     }
@@ -63,6 +63,11 @@ public record FileInfo(
      */
     public String etag() {
         return version.toString();
+    }
+
+    /** Whether the text is the {@link #tag()} or the {@link #etag()}. Conditions on a tag take either. */
+    public boolean hasTag(String text) {
+        return text.equals(tag()) || text.equals(etag());
     }
 
     /** Replaces {@link #notes()}. */

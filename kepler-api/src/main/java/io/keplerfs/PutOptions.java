@@ -162,12 +162,12 @@ public final class PutOptions {
         return with(changed -> changed.onlyIfPresent = true);
     }
 
-    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#tag() tag}. */
+    /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#hasTag tag}. */
     public PutOptions withIfTag(String tag) {
         return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
     }
 
-    /** Writes only if the file does not exist, or if it has another {@linkplain FileInfo#tag() tag}. */
+    /** Writes only if the file does not exist, or if it has another {@linkplain FileInfo#hasTag tag}. */
     public PutOptions withIfNotTag(String tag) {
         return with(changed -> changed.ifNotTag = Optional.of(tag));
     }

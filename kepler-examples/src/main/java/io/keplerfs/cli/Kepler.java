@@ -160,14 +160,12 @@ public final class Kepler implements Runnable {
                         .optionListHeading("%nOptions:%n"));
     }
 
-    /** The standard options would clash with a --version that names the version of a file. */
+    /** Only kepler itself has the standard --version. For a command, that is the version of a file. */
     private static CommandSpec withHelp(CommandSpec command) {
-        return command.findOption("--version") == null
-                ? command.mixinStandardHelpOptions(true)
-                : command.addOption(OptionSpec.builder("-h", "--help")
-                        .usageHelp(true)
-                        .description("Show this help message and exit.")
-                        .build());
+        return command.addOption(OptionSpec.builder("-h", "--help")
+                .usageHelp(true)
+                .description("Show this help message and exit.")
+                .build());
     }
 
     /**

@@ -24,6 +24,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,9 @@ import java.util.concurrent.CompletableFuture;
 record EmbeddedVersions(String bucket, NodeContext node, FileServices services, AsyncCalls calls)
         implements Versions, Waiting.Direct<Versions> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    /** Without this note, nobody can read an object that the S3 endpoint has encrypted. */
+    private static final String CONTENT_KEY = "s3.encryption";
 
     @Override
     public Versions direct() {
@@ -190,6 +194,11 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
                             !found.isMarker() && found.manifest().notes().equals(seen.notes()))
                     .orElseThrow(() -> ManifestCommitter.refusal(
                             holds.key(), "version " + seen.version() + " is gone, or has other notes by now", current));
+            if (!Objects.equals(
+                    seen.notes().pairs().get(CONTENT_KEY), notes.pairs().get(CONTENT_KEY))) {
+                throw new InvalidRequestException("the note " + CONTENT_KEY
+                        + " has the key of the content, so it cannot change. Keep the notes that you do not know");
+            }
             holds.checkChange(version, notes.hold(), overrideHold);
             return notes.equals(seen.notes()) ? history : history.replace(version, List.of(version.withNotes(notes)));
         }

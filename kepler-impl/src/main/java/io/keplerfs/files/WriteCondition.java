@@ -101,8 +101,8 @@ record WriteCondition(
         }
         return ifMatch.filter(etag -> !etag.equals(file.etag()))
                 .map(etag -> "its etag is " + file.etag() + ", not " + etag)
-                .or(() -> ifTag.filter(tag -> !tag.equals(file.tag())).map(tag -> "its tag is not " + tag))
-                .or(() -> ifNotTag.filter(file.tag()::equals).map(tag -> "its tag is " + tag));
+                .or(() -> ifTag.filter(tag -> !file.hasTag(tag)).map(tag -> "its tag is not " + tag))
+                .or(() -> ifNotTag.filter(file::hasTag).map(tag -> "its tag is " + tag));
     }
 
     private Optional<String> violatedBy(OptionalLong stored) {

@@ -4,6 +4,7 @@ import com.google.common.base.CharMatcher;
 import io.keplerfs.FileInfo;
 import java.util.Collection;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /** Translates between the {@linkplain FileInfo#tag() tags} of the store and the ETags of S3. */
 final class ETag {
@@ -15,11 +16,14 @@ final class ETag {
 
     private static final CharMatcher QUOTE_OR_BLANK = CharMatcher.anyOf("\" \t");
 
+    /** A native writer may give any tag, even one that cannot be in a header. */
+    private static final Pattern OF_S3 = Pattern.compile("[0-9a-f]{32}(-[1-9][0-9]{0,4})?");
+
     private ETag() {}
 
     /** Without quotes. */
     static String of(FileInfo file) {
-        return file.notes().tag().isEmpty() ? file.etag() + NO_MD5 : file.tag();
+        return OF_S3.matcher(file.notes().tag()).matches() ? file.tag() : file.etag() + NO_MD5;
     }
 
     static String quoted(FileInfo file) {

@@ -43,7 +43,7 @@ record ReadConditions(S3Request request, String prefix, FileInfo object) {
         return request.header(prefix + header)
                 .map(list -> LIST.splitToStream(list)
                         .map(etag -> weakly && etag.startsWith("W/") ? etag.substring(2) : etag)
-                        .anyMatch(etag -> etag.equals("*") || ETag.toTag(etag).equals(object.tag())));
+                        .anyMatch(etag -> etag.equals("*") || object.hasTag(ETag.toTag(etag))));
     }
 
     private Optional<Boolean> isNewerThan(String header) {

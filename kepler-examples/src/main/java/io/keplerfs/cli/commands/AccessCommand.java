@@ -148,7 +148,8 @@ public final class AccessCommand extends ClientCommand {
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         AccessKeys keys = ClusterAdmin.of(cluster).accessKeys();
-        boolean open = NodeMaintenance.of(cluster).keys().list().isEmpty();
+        boolean open =
+                namesOneNode() && NodeMaintenance.of(cluster).keys().list().isEmpty();
         switch (action) {
             case "new" -> showSecret(keys.create(options(Optional.empty())), output);
             case "import" ->
@@ -163,7 +164,8 @@ public final class AccessCommand extends ClientCommand {
             default -> show(keys.list(), output);
         }
         if (open) {
-            output.note("This cluster has no secret, so every caller may read and write without a key.");
+            output.note(
+                    "This cluster has no secret, so every caller of the HTTP API may read and write without a key.");
         }
         return ExitCode.OK;
     }

@@ -58,6 +58,11 @@ abstract class ClientCommand implements Callable<Integer> {
 
     abstract ExitCode run(KeplerCluster cluster, Output output) throws IOException;
 
+    /** Whether the command can ask for what only one node can answer. */
+    boolean namesOneNode() {
+        return !urls(url, environment).contains(",");
+    }
+
     Output output() {
         return outputOptions.on(environment);
     }

@@ -41,7 +41,8 @@ public final class Conversions {
         commands.registerConverter(FilePath.class, FilePath::parse);
         commands.registerConverter(Durability.class, keepingMessage(Durability::parse));
         commands.registerConverter(Consistency.class, keepingMessage(Consistency::parse));
-        commands.registerConverter(VersionId.class, keepingMessage(VersionId::parse));
+        commands.registerConverter(
+                VersionId.class, keepingMessage(text -> text.equals("null") ? VersionId.NONE : VersionId.parse(text)));
     }
 
     /** Keeps the error message of the API. Without it, picocli prints the class of the exception. */

@@ -11,8 +11,10 @@ import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,7 +23,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cp",
         description = "Copies a file within the cluster. No byte moves, and the copy takes no room.",
-        footer = {"", "Example:", "  kepler cp reports/q3.pdf archive/2026/"})
+        footer = {
+            "",
+            "Examples:",
+            "  kepler cp reports/q3.pdf archive/2026/",
+            "  kepler cp reports/q3.pdf reports/ --version ID"
+        })
 public class CpCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "FROM", description = "BUCKET/KEY of the file.")
     private FilePath from = new FilePath("", "");
@@ -35,6 +42,12 @@ public class CpCommand extends ClientCommand {
     @Option(names = "--if-absent", description = "Do not replace a file.")
     private boolean ifAbsent;
 
+    @Option(
+            names = "--version",
+            paramLabel = "ID",
+            description = "Take this version, as 'kepler versions' shows it. TO may then be the same file.")
+    Optional<VersionId> version = Optional.empty();
+
     public CpCommand(CommandEnvironment environment) {
         super(environment);
     }
@@ -44,7 +57,7 @@ public class CpCommand extends ClientCommand {
         if (from.isFolder()) {
             throw new IllegalArgumentException(
                     from + " names a folder. Name its files one by one, as 'kepler ls' lists them");
-        } else if (from.equals(target())) {
+        } else if (from.equals(target()) && version.isEmpty()) {
             throw new IllegalArgumentException("source and target are the same file, " + from);
         }
     }
@@ -55,11 +68,16 @@ public class CpCommand extends ClientCommand {
 
     @Override
     ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        FileInfo source = cluster.bucket(from.bucket()).head(from.key(), GetOptions.defaults());
+        Bucket bucket = cluster.bucket(from.bucket());
+        FileInfo source = version.isPresent()
+                ? bucket.versions()
+                        .snapshot(from.key(), version.get(), GetOptions.defaults())
+                        .info()
+                : bucket.head(from.key(), GetOptions.defaults());
         PutOptions options = ifAbsent ? PutOptions.ifAbsent() : PutOptions.defaults();
         FileInfo copy = cluster.bucket(to.bucket()).join(target().key(), List.of(Piece.of(source)), options);
         output.result(() -> PutCommand.receiptOf(copy), () -> JsonShapes.file(copy));
-        afterCopy(cluster.bucket(from.bucket()), source);
+        afterCopy(bucket, source);
         return ExitCode.OK;
     }
 

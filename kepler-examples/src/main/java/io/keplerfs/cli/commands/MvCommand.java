@@ -24,6 +24,14 @@ public final class MvCommand extends CpCommand {
     }
 
     @Override
+    void check() {
+        if (version.isPresent()) {
+            throw new IllegalArgumentException("only the current version can be renamed. Use 'kepler cp --version'");
+        }
+        super.check();
+    }
+
+    @Override
     void afterCopy(Bucket bucket, FileInfo source) throws KeplerException {
         bucket.delete(source.key(), DeleteOptions.defaults().withIfMatch(source.etag()));
     }

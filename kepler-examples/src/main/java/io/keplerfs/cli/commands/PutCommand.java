@@ -85,7 +85,7 @@ public final class PutCommand extends ClientCommand {
     private Map<String, String> metadata = new LinkedHashMap<>();
 
     @Option(
-            names = "--version-id",
+            names = "--retry-of",
             paramLabel = "ID",
             description = "Retry a put with unknown outcome (exit code 6). The message of that put shows the id.")
     private Optional<VersionId> version = Optional.empty();
@@ -109,7 +109,7 @@ public final class PutCommand extends ClientCommand {
         List<Upload> uploads = uploads();
         if (uploads.size() > 1 && (ifMatch.isPresent() || version.isPresent())) {
             throw new IllegalArgumentException(
-                    "--if-match and --version-id need one file, but " + uploads.size() + " are given");
+                    "--if-match and --retry-of need one file, but " + uploads.size() + " are given");
         }
         for (Upload upload : uploads) {
             if (!upload.source().equals(STANDARD_INPUT)) {

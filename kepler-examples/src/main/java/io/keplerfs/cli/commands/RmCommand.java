@@ -48,7 +48,7 @@ public final class RmCommand extends ClientCommand {
     private Optional<Long> fencingToken = Optional.empty();
 
     @Option(
-            names = "--version-id",
+            names = "--retry-of",
             paramLabel = "ID",
             description = "Retry a delete with unknown outcome (exit code 6). The message of that delete shows the id.")
     private Optional<VersionId> retried = Optional.empty();
@@ -74,7 +74,7 @@ public final class RmCommand extends ClientCommand {
         deleteOptions();
         if (files.size() > 1 && (ifMatch.isPresent() || retried.isPresent() || version.isPresent())) {
             throw new IllegalArgumentException(
-                    "--version, --if-match and --version-id need one file, but " + files.size() + " are given");
+                    "--version, --if-match and --retry-of need one file, but " + files.size() + " are given");
         } else if (overrideHold && version.isEmpty()) {
             throw new IllegalArgumentException("--override-hold needs --version");
         }

@@ -119,7 +119,7 @@ public final class ErrorReport
                     + Math.max(1, unavailable.retryAfter().toSeconds())
                     + " s. 'kepler status' shows which nodes are alive.";
         } else if (failure instanceof IndeterminateException maybe) {
-            return "The write may still appear. Check with 'kepler stat', or repeat a put or rm safely with --version-id "
+            return "The write may still appear. Check with 'kepler stat', or repeat a put or rm safely with --retry-of "
                     + maybe.version();
         }
         return "";

@@ -112,7 +112,7 @@ class ClientCommandsTest {
                 "--fencing-token=7",
                 "--content-type=text/plain",
                 "--meta=Color=blue",
-                "--version-id=0000000000000000000000000000002a");
+                "--retry-of=0000000000000000000000000000002a");
 
         assertThat(terminal.cluster().lastPut().durability()).isEqualTo(Durability.ALL);
         assertThat(terminal.cluster().lastPut().onlyIfAbsent()).isTrue();
@@ -276,7 +276,7 @@ class ClientCommandsTest {
                 .contains("deleted docs/x");
         assertThat(terminal.cluster().lastDelete().fencingToken()).hasValue(3);
         assertThat(terminal.cluster().lastDelete().durability()).isEqualTo(Durability.FAST);
-        assertThat(terminal.run("rm", "docs/x", "--version-id=0000000000000000000000000000002a"))
+        assertThat(terminal.run("rm", "docs/x", "--retry-of=0000000000000000000000000000002a"))
                 .satisfies(result -> assertThat(result.exitCode()).isZero())
                 .satisfies(result -> assertThat(result.out()).contains("was not there"));
         assertThat(terminal.cluster().lastDelete().version()).contains(new VersionId(new UUID(0, 42)));
@@ -551,7 +551,7 @@ class ClientCommandsTest {
                 Arguments.of(
                         new IndeterminateException("1 of 2 acks", new VersionId(new UUID(0, 42))),
                         6,
-                        "--version-id 0000000000000000000000000000002a"),
+                        "--retry-of 0000000000000000000000000000002a"),
                 Arguments.of(new CorruptFileException("all copies bad"), 7, "all copies bad"),
                 Arguments.of(new InvalidRequestException("key too long"), 2, "key too long"));
     }
@@ -603,7 +603,7 @@ class ClientCommandsTest {
                 "put a docs/x --durability=some",
                 "put a docs/x --if-absent --if-match=1",
                 "put a docs/x --fencing-token=-1",
-                "put a docs/x --version-id=12",
+                "put a docs/x --retry-of=12",
                 "ls --consistency=weak",
                 "ls --nope",
                 "frobnicate",

@@ -46,6 +46,15 @@ class VersionsCommandTest {
             assertThat(terminal.run("rm", "--help").out()).contains("--override-hold");
 
             assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("old");
+
+            bucket.put("a", new byte[1]);
+            assertThat(terminal.run("cp", "box/a", "box/", "--version", id).exitCode())
+                    .isZero();
+            assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("old");
+            assertThat(terminal.run("rm", "box/a", "--version-id", id).exitCode())
+                    .as("the spelling of aws")
+                    .isEqualTo(2);
+            assertThat(terminal.run("ls", "box", "--version").exitCode()).isEqualTo(2);
         }
     }
 }
