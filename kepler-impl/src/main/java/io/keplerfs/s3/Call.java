@@ -207,9 +207,9 @@ final class Call {
         exchange.attempt(() -> exchange.send(head, object, BodyParts.of(range)));
     }
 
-    /** Answers with the XML result of a copy or a completion. If that takes long, see {@link SlowAnswer}, its headers are lost. */
-    void answerWhenDone(CompletableFuture<Reply> result) {
-        exchange.answerWhenDone(result);
+    /** Answers with the XML result of a copy or a completion. If that takes long, see {@link SlowAnswer}, only the headers of the encryption remain. */
+    void answerWhenDone(Encryption encryption, CompletableFuture<Reply> result) {
+        exchange.answerWhenDone(encryption, result);
     }
 
     /** Runs a copy or a completion, which goes on when its client has left, within the {@link JoinBudget}. */

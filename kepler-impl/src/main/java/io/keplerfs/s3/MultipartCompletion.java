@@ -45,7 +45,7 @@ final class MultipartCompletion {
         int bytes = chosen.byNumber().size() * BYTES_PER_PART;
         CompletableFuture<FileInfo> object =
                 call.join(bytes, () -> upload.isDone() ? repeated(chosen) : complete(chosen));
-        call.answerWhenDone(call.onEventLoop(object).thenApply(this::reply));
+        call.answerWhenDone(encryption, call.onEventLoop(object).thenApply(this::reply));
     }
 
     /** Any step can fail because another request has completed or aborted the upload. So a failure asks for its state again. */

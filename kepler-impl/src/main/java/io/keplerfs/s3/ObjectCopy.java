@@ -79,7 +79,7 @@ final class ObjectCopy {
         Encryption encryption = shared.orElse(target.encryption());
         CompletableFuture<FileInfo> written = call.join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
-        call.answerWhenDone(call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
+        call.answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
     }
 
     private boolean isOntoItself() {

@@ -77,7 +77,7 @@ final class ObjectDeletes {
                     .isPresent();
             CompletableFuture<List<Xml>> results =
                     call.join(targets.size() * BYTES_PER_KEY, () -> deleteAll(call, targets));
-            call.answerWhenDone(results.thenApply(all -> reply(all, quiet)));
+            call.answerWhenDone(new Encryption.None(), results.thenApply(all -> reply(all, quiet)));
         });
     }
 

@@ -85,7 +85,7 @@ final class PartWrite {
         }
         CompletableFuture<PartInfo> copied = call.join(0, () -> copyRange(source, range))
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
-        call.answerWhenDone(call.onEventLoop(copied).thenApply(part -> source.describe(replyToCopy(part))));
+        call.answerWhenDone(encryption, call.onEventLoop(copied).thenApply(part -> source.describe(replyToCopy(part))));
     }
 
     private CompletableFuture<PartInfo> copyRange(CopySource source, ByteRange range) {

@@ -138,8 +138,8 @@ final class S3Exchange extends WebExchange {
     }
 
     /** Answers with the result of long work. See {@link SlowAnswer}. */
-    void answerWhenDone(CompletableFuture<Reply> result) {
-        new SlowAnswer(this, connection()).await(result);
+    void answerWhenDone(Encryption encryption, CompletableFuture<Reply> result) {
+        new SlowAnswer(this, connection(), encryption).await(result);
     }
 
     private String node() {

@@ -22,9 +22,12 @@ final class SlowAnswer {
 
     private final S3Exchange exchange;
     private final HttpConnection connection;
+    private final Encryption encryption;
     private boolean begun;
 
-    SlowAnswer(S3Exchange exchange, HttpConnection connection) {
+    /** @param encryption of what is written. Clients check its headers, which are known before the result */
+    SlowAnswer(S3Exchange exchange, HttpConnection connection, Encryption encryption) {
+        this.encryption = encryption;
         this.exchange = exchange;
         this.connection = connection;
     }
@@ -48,6 +51,7 @@ final class SlowAnswer {
         } else if (exchange.claim()) {
             begun = true;
             Reply head = Replies.xml(HttpResponseStatus.OK, DECLARATION).withContentLength(Reply.ENDLESS);
+            encryption.describe(head.headers());
             connection.context().write(connection.head(exchange, head));
             write(Unpooled.wrappedBuffer(DECLARATION));
         }

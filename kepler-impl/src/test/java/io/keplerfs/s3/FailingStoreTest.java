@@ -9,9 +9,12 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.Notes;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
@@ -24,6 +27,7 @@ import io.keplerfs.web.GatewayLimits;
 import io.keplerfs.web.WebOptions;
 import io.keplerfs.web.WebServer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.time.Duration;
@@ -45,6 +49,19 @@ class FailingStoreTest {
     private static final BucketInfo PUBLIC = new BucketInfo(
             "box", Instant.EPOCH, BucketSettings.DEFAULTS.withNote(BucketAccess.ACL, "FULL_CONTROL:*all"));
 
+    private static final FileInfo SOURCE = new FileInfo(
+            "box",
+            "a",
+            0,
+            VersionId.notBefore(1, 2),
+            "text/plain",
+            Map.of(),
+            Instant.EPOCH,
+            Optional.empty(),
+            Notes.NONE.with("s3.acl", "READ:*all"),
+            false);
+
+    private final CompletableFuture<FileInfo> copied = new CompletableFuture<>();
     private volatile CompletableFuture<BucketInfo> bucket = completedFuture(PUBLIC);
     private final CompletableFuture<Boolean> deleted = new CompletableFuture<>();
     private final AtomicInteger lookups = new AtomicInteger();
@@ -52,7 +69,17 @@ class FailingStoreTest {
     private final S3Client client;
 
     FailingStoreTest() throws IOException {
-        Bucket files = fake(Bucket.class, Map.of("deleteAsync", () -> deleted));
+        FileSnapshot source =
+                fake(FileSnapshot.class, Map.of("info", () -> SOURCE, "stream", InputStream::nullInputStream));
+        Bucket files = fake(
+                Bucket.class,
+                Map.of(
+                        "deleteAsync",
+                        () -> deleted,
+                        "snapshotAsync",
+                        () -> completedFuture(source),
+                        "putAsync",
+                        () -> copied));
         Supplier<?> lookup = () -> {
             lookups.incrementAndGet();
             return bucket;
@@ -156,6 +183,22 @@ class FailingStoreTest {
             deleted.complete(true);
 
             new S3Answer(200, head.headers(), connection.in().readAllBytes()).has("Deleted/Key", "a");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aSlowCopyNamesItsEncryptionAndHasItsErrorInTheBody() throws IOException {
+        try (S3Client.Connection connection = client.connect()) {
+            connection.say(client.put("box/b")
+                    .headers("x-amz-copy-source", "box/a", "x-amz-server-side-encryption", "AES256")
+                    .head());
+            S3Answer head =
+                    S3Answer.read(connection.in(), false).isOk().hasHeader("x-amz-server-side-encryption", "AES256");
+
+            copied.completeExceptionally(new UnavailableException("too few nodes"));
+
+            new S3Answer(200, head.headers(), connection.in().readAllBytes()).has("Code", "SlowDown");
         }
     }
 }
