@@ -1,14 +1,19 @@
 package io.keplerfs.http;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.Caller;
 import io.keplerfs.admin.Right;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
+import io.keplerfs.web.WebExchange;
 import io.keplerfs.wire.NotesJson;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -39,9 +44,19 @@ record BucketRoutes(KeplerCluster cluster) {
 
     void delete(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
+        // For a missing bucket, the deletion has the right words.
         exchange.then(
-                cluster.deleteBucketAsync(target.bucket()),
-                done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
+                cluster.bucketInfoAsync(target.bucket())
+                        .thenApply(BucketInfo::settings)
+                        .exceptionallyCompose(failure -> WebExchange.unwrap(failure) instanceof NotFoundException
+                                ? completedFuture(BucketSettings.DEFAULTS)
+                                : failedFuture(failure)),
+                settings -> {
+                    new NoteRights(exchange.caller, target.bucket()).checkDeletion(settings);
+                    exchange.then(
+                            cluster.deleteBucketAsync(target.bucket()),
+                            done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
+                });
     }
 
     void settings(Exchange exchange, RequestTarget target) throws RefusedRequestException {

@@ -78,8 +78,19 @@ record NoteRights(Caller caller, String bucket) {
         }
     }
 
+    /** Otherwise any user of S3 could make another user's empty bucket anew, and get what is put into it. */
+    void checkDeletion(BucketSettings settings) throws RefusedRequestException {
+        if (hasNoteOfS3(settings.notes())) {
+            requireAll("deleting a bucket of the S3 endpoint");
+        }
+    }
+
+    private static boolean hasNoteOfS3(Map<String, String> pairs) {
+        return pairs.keySet().stream().anyMatch(name -> name.startsWith(S3));
+    }
+
     private void checkNames(Map<String, String> pairs) throws RefusedRequestException {
-        if (pairs.keySet().stream().anyMatch(name -> name.startsWith(S3))) {
+        if (hasNoteOfS3(pairs)) {
             requireAll("writing the notes of the S3 endpoint, whose names begin with '" + S3 + "',");
         }
     }

@@ -3,11 +3,16 @@ package io.keplerfs.s3;
 import com.google.common.primitives.Longs;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoField;
+import java.time.temporal.ValueRange;
 import java.util.List;
 import java.util.Optional;
 
 /** Reads the elements of documents that remove or protect data. Nothing in them may be misread or passed over. */
 final class Elements {
+    private static final ValueRange YEARS = ValueRange.of(0, 9999);
+
     private Elements() {}
 
     /** Returns the element, unless it has other children than these. Without names, it has only text. */
@@ -52,7 +57,9 @@ final class Elements {
 
     static Instant time(Xml element) {
         try {
-            return Instant.parse(element.text().strip());
+            Instant time = Instant.parse(element.text().strip());
+            YEARS.checkValidValue(time.atOffset(ZoneOffset.UTC).getYear(), ChronoField.YEAR);
+            return time;
         } catch (DateTimeException malformed) {
             throw new S3Exception(
                     S3Error.INVALID_ARGUMENT,

@@ -25,6 +25,7 @@ record NewObject(String contentType, Map<String, String> metadata, Notes notes, 
         notes = ObjectHeaders.addTo(notes, request);
         notes = Tags.of(request).replaceIn(notes);
         notes = ObjectLock.addTo(notes, call);
+        call.permissions().checkNew(notes);
         return new NewObject(
                 ObjectHeaders.contentType(request),
                 ObjectHeaders.metadata(request),

@@ -48,9 +48,7 @@ final class ObjectCopy {
 
     private NewObject withSource(NewObject asked) {
         FileInfo from = source.info();
-        Notes notes = replaces(TAGGING_DIRECTIVE)
-                ? asked.notes()
-                : Tags.of(from.notes()).replaceIn(asked.notes());
+        Notes notes = replaces(TAGGING_DIRECTIVE) ? asked.notes() : withTagsOfSource(asked.notes());
         return replaces(METADATA_DIRECTIVE)
                 ? asked.withNotes(notes)
                 : new NewObject(
@@ -58,6 +56,21 @@ final class ObjectCopy {
                         from.metadata(),
                         ObjectHeaders.copy(from.notes(), notes),
                         asked.encryption());
+    }
+
+    /** The caller must be allowed to read these tags, and to put an object with them. */
+    private Notes withTagsOfSource(Notes asked) {
+        ObjectName from = source.name();
+        Tags tags = Tags.of(source.info().notes());
+        if (!tags.values().isEmpty()) {
+            call.permissions()
+                    .toRead(from.bucket(), from.key(), from.versionId())
+                    .checkMayReadTags(source.info().notes());
+        }
+        Notes notes = tags.replaceIn(asked);
+        call.permissions().withNewTags(tags).check();
+        call.permissions().checkNew(notes);
+        return notes;
     }
 
     private boolean replaces(String directive) {

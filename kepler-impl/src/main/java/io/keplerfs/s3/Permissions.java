@@ -86,7 +86,32 @@ final class Permissions {
         return allows(need(facts), facts.action(), key, facts.withObject(object));
     }
 
-    /** For PutObjectTagging, whose new tags are in its body. */
+    /** The right to put includes the ACL and the tags of the new object, unless the policy denies these by their own actions. */
+    void checkNew(Notes object) {
+        if (ObjectNote.ACL.in(object).isPresent()) {
+            as(Operation.PUT_OBJECT_ACL).checkNotDenied();
+        }
+        if (ObjectNote.TAGS.in(object).isPresent()) {
+            as(Operation.PUT_OBJECT_TAGGING).withNewTags(Tags.of(object)).checkNotDenied();
+        }
+    }
+
+    private void checkNotDenied() {
+        if (verdict(facts.action(), key, facts) == Verdict.DENY) {
+            throw refusal(facts.action(), key);
+        }
+    }
+
+    /** For the source of a copy that takes over its tags. */
+    void checkMayReadTags(Notes object) {
+        require(
+                key,
+                RequestFacts.of(facts.request(), Operation.GET_OBJECT_TAGGING, facts.now())
+                        .withVersion(facts.versionId())
+                        .withObject(object));
+    }
+
+    /** For PutObjectTagging, whose new tags are in its body, and for a copy, whose are those of its source. */
     Permissions withNewTags(Tags tags) {
         return new Permissions(requester, bucket, key, facts.withNewTags(tags));
     }
@@ -149,9 +174,7 @@ final class Permissions {
 
     private boolean allows(Need need, String action, String objectKey, RequestFacts judged) {
         Policy policy = access.policy();
-        Verdict verdict = policy.isEmpty()
-                ? Verdict.NO_OPINION
-                : policy.judge(new Attempt(user, action, resource(objectKey), judged));
+        Verdict verdict = verdict(action, objectKey, judged);
         if (verdict == Verdict.DENY) {
             return judged.operation().subResource().equals("policy") && isEntitled(Need.TO_MANAGE, Notes.NONE);
         }
@@ -159,6 +182,13 @@ final class Permissions {
         return (verdict == Verdict.ALLOW && !restricted)
                 || isEntitled(need, judged.object())
                 || isNativeUse(judged.operation());
+    }
+
+    private Verdict verdict(String action, String objectKey, RequestFacts judged) {
+        Policy policy = access.policy();
+        return policy.isEmpty()
+                ? Verdict.NO_OPINION
+                : policy.judge(new Attempt(user, action, resource(objectKey), judged));
     }
 
     private boolean isEntitled(Need need, Notes object) {

@@ -1,6 +1,7 @@
 package io.keplerfs.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
@@ -100,7 +101,7 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        throw new UnsupportedOperationException();
+        return completedFuture(new BucketInfo(name, Instant.EPOCH));
     }
 
     @Override

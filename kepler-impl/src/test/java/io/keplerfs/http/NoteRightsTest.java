@@ -118,6 +118,14 @@ class NoteRightsTest {
     }
 
     @Test
+    void theRightToMakeBucketsDoesNotDeleteThoseOfS3() throws Exception {
+        gateways.nodes.get(0).cluster().createBucket("owned", BucketSettings.DEFAULTS.withNote("s3.owner", "ann"));
+
+        assertForbidden(() -> clientWith(Right.BUCKETS).deleteBucket("owned"));
+        clientWith(Right.READ, Right.WRITE, Right.BUCKETS).deleteBucket("owned");
+    }
+
+    @Test
     void aWriterCanHoldAVersionButNotReleaseIt() throws Exception {
         Bucket bucket = user.bucket("held");
         Hold retention = new Hold(Hold.Mode.GOVERNANCE, Instant.parse("2999-01-01T00:00:00Z"), false);

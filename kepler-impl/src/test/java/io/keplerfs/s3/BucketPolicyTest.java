@@ -65,6 +65,28 @@ class BucketPolicyTest {
     }
 
     @Test
+    void theHeadersOfAPutDoNotGetAroundADeny() {
+        String bucket = bucketWith(deny("s3:PutObjectAcl", "/*"), deny("s3:PutObjectTagging", "/*"));
+
+        ANN.put(bucket + "/b").header("x-amz-acl", "public-read").send().isError(ACCESS_DENIED);
+        ANN.put(bucket + "/b").header("x-amz-tagging", "a=b").send().isError(ACCESS_DENIED);
+        ANN.put(bucket + "/b").header("x-amz-acl", "private").send().isOk();
+    }
+
+    @Test
+    void aCopyDoesNotGetAroundADenyAboutTags() {
+        String source = ANN.newBucket();
+        ANN.put(source + "/a").header("x-amz-tagging", "c=bad").send().isOk();
+        String target = bucketWith(deny("s3:PutObject", "/*") + when("StringEquals", "s3:RequestObjectTag/c", "bad"));
+        ANN.put(target + "/b").header("x-amz-copy-source", source + "/a").send().isError(ACCESS_DENIED);
+
+        putPolicy(source, deny("s3:GetObjectTagging", "/*")).hasStatus(204);
+        S3Client.Request copy = ANN.put(source + "/b").header("x-amz-copy-source", source + "/a");
+        copy.send().isError(ACCESS_DENIED);
+        copy.header("x-amz-tagging-directive", "REPLACE").send().isOk();
+    }
+
+    @Test
     void aBadPolicyLeavesTheOldOne() {
         String bucket = bucketWith(allow("s3:GetObject", "/*"));
 
