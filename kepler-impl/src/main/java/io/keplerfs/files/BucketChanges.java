@@ -25,6 +25,7 @@ import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.Collections;
@@ -54,6 +55,8 @@ final class BucketChanges {
 
     /** How long a caller waits for a member that seems to be up. */
     private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final Duration AGAIN_AFTER = Duration.ofMillis(100);
 
     /** The clock of a silent member may be a little ahead. Its last ballot under the old record must be in the past for all others. */
     private static final Duration LONGEST_TRUST = BucketCatalog.CACHE_TIME.plusSeconds(5);
@@ -277,9 +280,27 @@ final class BucketChanges {
                         others.stream().filter(node.rpc()::reachable).toList(),
                         other -> node.rpc()
                                 .ask(other, message, CONFIRM_TIMEOUT, answer -> times.add(answer.int64()))
-                                .exceptionally(silent -> false))
+                                .exceptionally(silent -> {
+                                    tellAgain(other, message, BucketCatalog.CACHE_TIME);
+                                    return false;
+                                }))
                 .thenApply(
                         ended -> times.size() > others.size() ? Optional.of(Collections.max(times)) : Optional.empty());
+    }
+
+    /** A node that was only paused would otherwise follow its cache for the rest of this time. */
+    private void tellAgain(NodeId other, WireWriter message, Duration left) {
+        if (!left.isNegative()) {
+            node.loop()
+                    .schedule(
+                            AGAIN_AFTER,
+                            () -> node.rpc()
+                                    .ask(other, message, CONFIRM_TIMEOUT, WireReader::int64)
+                                    .exceptionally(silent -> {
+                                        tellAgain(other, message, left.minus(CONFIRM_TIMEOUT));
+                                        return 0L;
+                                    }));
+        }
     }
 
     /** Makes all later ballots of this node higher than this time, and completes with the time of one. */

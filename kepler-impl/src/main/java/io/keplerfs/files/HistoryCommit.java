@@ -107,6 +107,8 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     @Override
+    @SuppressWarnings(
+            "ReferenceEquality") // a delete of nothing makes an equal history, and must still write its tombstone
     public Decision apply(RegisterValue current) {
         History history = History.of(current);
         Optional<Supplier<CompletableFuture<?>>> preparation = edit.preparation(history);
@@ -126,7 +128,7 @@ final class HistoryCommit implements ChangeFunction {
             IndeterminateException earlier = doubt;
             History next =
                     earlier == null ? edit.apply(current, history) : edit.applyInDoubt(current, history, earlier);
-            return next.equals(history) ? new Keep() : decide(current, history, next);
+            return next == history ? new Keep() : decide(current, history, next);
         } catch (KeplerException refusal) {
             afterRefusal = () -> failedFuture(refusal);
             return new Refuse(String.valueOf(refusal.getMessage()));

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 @FunctionalInterface
 interface HistoryEdit {
     /**
-     * Returns the new history. The same history leaves the register as it is, and an empty history makes a tombstone.
+     * Returns the new history. The same object leaves the register as it is, and an empty history makes a tombstone.
      *
      * @throws KeplerException to refuse the change with this outcome
      */

@@ -22,7 +22,7 @@ import java.util.Optional;
  * u8 format = 1 | u8 state: 0 open, 1 completing, 2 done | long active | long size, -1 for any | text type | pairs
  *     | bool, [ text if match ] | bool if absent | bool, [ long token ] | bool, [ attempt ] | more
  * attempt   uuid version | uuid fence | text choice | long size | long date | bool, [ receipt ]
- * more      long begun, ms since 1970 | bool expires | notes | bool if present | bool, [ text if tag ] | bool, [ text if not tag ]
+ * more      begun: long date, long cluster time, bool false | bool expires | notes | bool if present | bool, [ text if tag ] | bool, [ text if not tag ]
  *           | bool versioned, notes: of the attempt, if there is one. Earlier releases wrote none of this
  * receipt   text durability | uint copies | list of owner | list of pending owner
  * </pre>
@@ -38,7 +38,7 @@ record PartUploadRecord(
         Map<String, String> metadata,
         WriteCondition condition,
         Optional<Attempt> attempt,
-        long begunMillis,
+        WriteTime begun,
         boolean expires,
         Notes notes) {
     private static final int FORMAT = 1;
@@ -107,7 +107,7 @@ record PartUploadRecord(
 
     PartUploadRecord become(State next, Optional<Attempt> last, long nowMillis) {
         return new PartUploadRecord(
-                next, nowMillis, layout, contentType, metadata, condition, last, begunMillis, expires, notes);
+                next, nowMillis, layout, contentType, metadata, condition, last, begun, expires, notes);
     }
 
     /** The file of an upload that is done. */
@@ -135,7 +135,8 @@ record PartUploadRecord(
         out.optional(condition.ifMatch(), WireWriter::text);
         Manifest.writeToken(out.bool(condition.onlyIfAbsent()), condition.token());
         out.optional(attempt, (to, last) -> last.writeTo(to));
-        HistoryFormat.writeNotes(out.int64(begunMillis).bool(expires), notes).bool(condition.onlyIfPresent());
+        begun.writeTo(out);
+        HistoryFormat.writeNotes(out.bool(expires), notes).bool(condition.onlyIfPresent());
         out.optional(condition.ifTag(), WireWriter::text).optional(condition.ifNotTag(), WireWriter::text);
         attempt.ifPresent(last -> HistoryFormat.writeNotes(out.bool(last.versioned), last.notes));
         return out.toBytes();
@@ -161,14 +162,14 @@ record PartUploadRecord(
                         Optional.empty(),
                         Optional.empty()),
                 in.optional(Attempt::read),
-                value.millis(),
+                new WriteTime(value.millis(), value.millis(), false),
                 true,
                 Notes.NONE);
         return Optional.of(in.remaining() == 0 ? first : first.readMore(in));
     }
 
     private PartUploadRecord readMore(WireReader in) {
-        long begun = in.int64();
+        WriteTime began = WriteTime.read(in);
         boolean ends = in.bool();
         Notes given = HistoryFormat.readNotes(in);
         WriteCondition whole = new WriteCondition(
@@ -186,7 +187,7 @@ record PartUploadRecord(
                 metadata,
                 whole,
                 attempt.map(last -> last.readMore(in)),
-                begun,
+                began,
                 ends,
                 given);
     }

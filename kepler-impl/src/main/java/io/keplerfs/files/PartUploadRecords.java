@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartLayout;
@@ -58,7 +59,7 @@ record PartUploadRecords(
                 options.metadata(),
                 WriteCondition.of(options),
                 Optional.empty(),
-                node.loop().wallMillis(),
+                WriteTime.now(node.loop()),
                 options.expires(),
                 options.notes());
         return write(name, ChangeFunction.overwriteWith(record.toBytes()), options.timeout())
@@ -184,8 +185,15 @@ record PartUploadRecords(
                 record.contentType(),
                 record.metadata(),
                 end,
-                Instant.ofEpochMilli(record.begunMillis()),
+                begunAt(record.begun()),
                 record.notes());
+    }
+
+    /** Lifecycle rules abort uploads by this date. So it moves along with a wall clock that is far ahead. */
+    private Instant begunAt(WriteTime begun) {
+        return Comparators.max(
+                Instant.ofEpochMilli(begun.dateMillis()),
+                node.loop().dateOf(begun.clusterMillis()).minus(Duration.ofHours(1)));
     }
 
     boolean isExpired(PartUploadRecord record) {

@@ -105,7 +105,8 @@ final class VersionLister {
                                 return addHistory(register, history, page -> true, version -> true);
                             }
                             AtomicBoolean begun = new AtomicBoolean();
-                            Predicate<VersionId> begins = id -> begun.get() || id.compareTo(name) < 0;
+                            Predicate<VersionId> begins =
+                                    id -> begun.get() || id.compareTo(name) < 0 || isOfSameMillisecond(id, name);
                             return found.isPresent()
                                     ? addHistory(
                                             register,
@@ -121,6 +122,11 @@ final class VersionLister {
                                                 return begun.get();
                                             });
                         }));
+    }
+
+    /** Such ids tell no order, even of writes that came one after the other. */
+    private static boolean isOfSameMillisecond(VersionId one, VersionId other) {
+        return one.notBeforeMillis().isPresent() && one.notBeforeMillis().equals(other.notBeforeMillis());
     }
 
     private CompletableFuture<Void> addKeys(String after) {

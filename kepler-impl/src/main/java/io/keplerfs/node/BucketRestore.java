@@ -50,9 +50,21 @@ record BucketRestore(
         Consumer<Result> listener,
         Consumer<String> losses) {
 
+    /** This note of S3 comes last. Its rules would expire an older version that is the current one for a moment. */
+    private static final String LIFECYCLE_RULES = "s3.lifecycle";
+
+    /** The running cluster writes this note itself. */
+    private static final String LAST_LIFECYCLE_ROUND = "s3.lifecycle-round";
+
     /** @param files the versions of each key, the oldest first. They are read twice if the bucket keeps versions */
     void run(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
-        restoreNotes();
+        Map<String, String> notes = Maps.filterKeys(settings.notes(), note -> !note.equals(LAST_LIFECYCLE_ROUND));
+        restoreNotes(Maps.filterKeys(notes, note -> !note.equals(LIFECYCLE_RULES)));
+        restoreFiles(files);
+        restoreNotes(Maps.filterKeys(notes, LIFECYCLE_RULES::equals));
+    }
+
+    private void restoreFiles(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
         for (Iterable<SalvagedVersion> versions : files) {
             SalvagedVersion oldest = Iterables.getFirst(versions, null);
             if (oldest != null && comesFirst(oldest)) {
@@ -74,8 +86,7 @@ record BucketRestore(
     }
 
     /** A bucket that exists keeps the notes that it has. */
-    private void restoreNotes() throws KeplerException {
-        Map<String, String> notes = settings.notes();
+    private void restoreNotes(Map<String, String> notes) throws KeplerException {
         BucketInfo bucket = cluster.createBucket(name, new BucketSettings(Versioning.OFF, false, notes));
         if (!bucket.settings().notes().keySet().containsAll(notes.keySet())) {
             bucket = cluster.changeBucket(name, now -> {

@@ -1,6 +1,5 @@
 package io.keplerfs.s3;
 
-
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.keplerfs.BucketInfo;

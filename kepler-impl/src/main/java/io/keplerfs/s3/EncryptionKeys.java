@@ -28,6 +28,7 @@ final class EncryptionKeys {
     private final KeyFile file;
     private final RandomGenerator random;
     private final AtomicBoolean warned = new AtomicBoolean();
+    private final AtomicBoolean warnedOfLack = new AtomicBoolean();
 
     EncryptionKeys(KeyFile file, RandomGenerator random) {
         this.file = file;
@@ -113,8 +114,15 @@ final class EncryptionKeys {
         return all(wrapped.kind(), wrapped.name())
                 .flatMap(wrapping -> wrapped.unwrap(wrapping).stream())
                 .findFirst()
-                .orElseThrow(() -> S3Error.INTERNAL_ERROR.because("S3_KEY_FILE of this node lacks the key '"
-                        + wrapped.name() + "' with which the object was encrypted"));
+                .orElseThrow(() -> lacks(wrapped.name()));
+    }
+
+    private S3Exception lacks(String name) {
+        String problem = "S3_KEY_FILE of this node lacks the key '" + name + "' with which the object was encrypted";
+        if (!warnedOfLack.getAndSet(true)) {
+            log.warn("a request fails: {}. Give every node the same file", problem);
+        }
+        return S3Error.INTERNAL_ERROR.because(problem);
     }
 
     /** Returns the salt for one attempt to store a part. */

@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
@@ -16,10 +19,12 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Versions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
@@ -34,6 +39,7 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -52,6 +58,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -310,6 +317,7 @@ class ApplicationCodeTest {
         Map<Class<?>, Object> api = new LinkedHashMap<>();
         api.put(FileSnapshot.class, files.snapshot("file", GetOptions.defaults()));
         api.put(Bucket.class, files);
+        api.put(Versions.class, files.versions());
         api.put(Conflicts.class, files.conflicts());
         api.put(PartUploads.class, files.partUploads());
         api.put(PartUpload.class, files.beginParts("file", PutOptions.defaults()));
@@ -367,6 +375,22 @@ class ApplicationCodeTest {
                 new VersionId(new UUID(1, 2)),
                 RepairJob.class,
                 RepairJob.SCRUB));
+        values.put(UnaryOperator.class, UnaryOperator.identity());
+        values.put(boolean.class, false);
+        values.put(Notes.class, Notes.NONE);
+        values.put(
+                FileInfo.class,
+                new FileInfo(
+                        "files",
+                        "file",
+                        0,
+                        new VersionId(new UUID(1, 2)),
+                        "a/b",
+                        Map.of(),
+                        Instant.EPOCH,
+                        Optional.empty()));
+        values.put(BucketSettings.class, BucketSettings.DEFAULTS);
+        values.put(BucketInfo.class, new BucketInfo("file", Instant.EPOCH));
         values.put(Piece.class, Piece.of("files", "file"));
         values.put(Optional.class, Optional.empty());
         values.put(PutOptions.class, PutOptions.defaults());

@@ -23,6 +23,7 @@ import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -372,7 +373,14 @@ class ListingTest {
             write("k" + i, ChangeFunction.overwriteWith(new byte[1 << 20]));
         }
 
-        assertThat(keys(page("", "", 100))).hasSize(10);
+        List<String> all = new ArrayList<>();
+        for (Optional<String> after = Optional.of(""); after.isPresent(); ) {
+            ListResult page = page("", after.get(), 100);
+            assertThat(page.entries()).as("a page ends at 4 MiB").hasSizeLessThan(5);
+            all.addAll(keys(page));
+            after = page.next();
+        }
+        assertThat(all).hasSize(10).doesNotHaveDuplicates();
     }
 
     @Test
