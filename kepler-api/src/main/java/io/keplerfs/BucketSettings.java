@@ -12,7 +12,7 @@ import java.util.Objects;
  * @param notes any names and values, at most {@value #MAX_NOTES_BYTES} bytes of UTF-8 together
  */
 public record BucketSettings(Versioning versioning, boolean holds, Map<String, String> notes) {
-    /** The most bytes of the notes of one bucket. Every node keeps them in memory. */
+    /** The most bytes of the notes of one bucket.  */
     public static final int MAX_NOTES_BYTES = 256 << 10;
 
     /** Keeps no versions, and has no notes. */

@@ -125,7 +125,10 @@ public interface KeplerCluster extends AutoCloseable {
     /** Returns a bucket without checking that it exists. Does no I/O. */
     Bucket bucket(String name);
 
-    /** Lists all buckets by name. */
+    /**
+     * Lists all buckets by name. Of each it shows only the shortest notes, up to 2 KiB, and a note counts for 100 bytes more than its
+     * characters. {@link #bucketInfo} has them all.
+     */
     default List<BucketInfo> buckets() throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).bucketsAsync());
     }

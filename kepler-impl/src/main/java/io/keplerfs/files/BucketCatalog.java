@@ -3,7 +3,10 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Comparators;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Futures;
@@ -21,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * Finds the records of buckets. A record is cached for a while, which saves every put and get a quorum read. {@link BucketChanges} tells
  * every node that it reaches of a change. Other nodes follow the old record for that while, or as long as a partition hides the new one.
  * Thread-safe.
+ *
+ * <p>Of every bucket the catalog keeps the {@linkplain BucketRecord#brief brief} record, and of recently used ones the whole. So only
+ * {@link #describe} tells the notes of a bucket. Any other record from here may lack some.
  */
 final class BucketCatalog {
     static final Duration CACHE_TIME = Duration.ofSeconds(10);
@@ -29,18 +35,26 @@ final class BucketCatalog {
     /** Prefix of a setting of the store per bucket: the bucket's record, or nothing after the bucket was deleted. */
     private static final String SETTING = "bucket/";
 
+    private static final int LARGE_RECORDS_WEIGHT = 8 << 20;
+
     private static final Logger log = LoggerFactory.getLogger(BucketCatalog.class);
 
     private final NodeContext node;
     private final CurrentVersionReader versions;
     private final Map<String, Cached> cache = new ConcurrentHashMap<>();
+    private final Cache<String, BucketRecord> largeRecords = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumWeight(LARGE_RECORDS_WEIGHT)
+            .<String, BucketRecord>weigher((bucket, record) -> record.weight())
+            .build();
 
     /**
      * @param record empty for a bucket that was deleted just now, so that a slow read does not bring it back
+     * @param isWhole whether the record has all its notes
      * @param stamp the place of the record in the order of its register
      * @param atNanos a time at which the record was the newest
      */
-    private record Cached(Optional<BucketRecord> record, long stamp, long atNanos, long cachedNanos) {}
+    private record Cached(Optional<BucketRecord> record, boolean isWhole, long stamp, long atNanos, long cachedNanos) {}
 
     BucketCatalog(NodeContext node, CurrentVersionReader versions) {
         this.node = node;
@@ -63,6 +77,36 @@ final class BucketCatalog {
         return newest(bucket, Comparators.min(timeout, CHECK_TIMEOUT))
                 .exceptionallyCompose(Futures.fallback(
                         UnavailableException.class, cached.record().get()));
+    }
+
+    /** As {@link #require}, with all notes. If they were evicted and cannot be read again, the call fails. */
+    CompletableFuture<BucketInfo> describe(String bucket, Duration timeout) {
+        return require(bucket, timeout)
+                .thenCompose(exists -> whole(bucket)
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> readWhole(bucket, timeout)))
+                .thenApply(record -> record.info(bucket));
+    }
+
+    /** The cached record, if this node still has all its notes. */
+    Optional<BucketRecord> whole(String bucket) {
+        Cached cached = cache.get(bucket);
+        return cached != null && cached.isWhole()
+                ? cached.record()
+                : Optional.ofNullable(largeRecords.getIfPresent(bucket));
+    }
+
+    /** The newest record with all its notes, never from the cache. */
+    CompletableFuture<BucketRecord> readWhole(String bucket, Duration timeout) {
+        long begunNanos = node.loop().nanoTime();
+        return versions.newest(BucketRecord.registerOf(bucket), timeout).thenCompose(value -> {
+            remember(bucket, value, begunNanos);
+            return orMissing(bucket, BucketRecord.of(value));
+        });
+    }
+
+    private static CompletableFuture<BucketRecord> orMissing(String bucket, Optional<BucketRecord> record) {
+        return record.map(CompletableFuture::completedFuture).orElseGet(() -> failedFuture(missing(bucket)));
     }
 
     private boolean isFresh(Cached cached) {
@@ -97,9 +141,7 @@ final class BucketCatalog {
     CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
         long begunNanos = node.loop().nanoTime();
         return versions.newest(BucketRecord.registerOf(bucket), timeout)
-                .thenCompose(value -> remember(bucket, value, begunNanos)
-                        .map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> failedFuture(missing(bucket))));
+                .thenCompose(value -> orMissing(bucket, remember(bucket, value, begunNanos)));
     }
 
     /**
@@ -147,8 +189,15 @@ final class BucketCatalog {
         if (before != null && before.stamp() > value.time() && before.cachedNanos() - atNanos >= 0) {
             return before.record();
         }
+        Optional<BucketRecord> whole = BucketRecord.of(value);
+        Optional<BucketRecord> brief = whole.map(BucketRecord::brief);
         Cached now = new Cached(
-                BucketRecord.of(value), value.time(), atNanos, node.loop().nanoTime());
+                brief, brief.equals(whole), value.time(), atNanos, node.loop().nanoTime());
+        if (now.isWhole()) {
+            largeRecords.invalidate(bucket);
+        } else {
+            largeRecords.put(bucket, whole.orElseThrow());
+        }
         if (now.record().isEmpty()) {
             cache.values().removeIf(other -> other.record().isEmpty() && other.cachedNanos() - longAgo() < 0);
         }
@@ -156,8 +205,8 @@ final class BucketCatalog {
         if (before != null || !value.isNone()) {
             cache.put(bucket, now);
         }
-        if (before == null || !before.record().equals(now.record())) {
-            persist(bucket, now.record().map(BucketRecord::toBytes).orElse(new byte[0]));
+        if (before == null || !before.isWhole() || !before.record().equals(whole)) {
+            persist(bucket, whole.map(BucketRecord::toBytes).orElse(new byte[0]));
         }
         return now.record();
     }

@@ -140,9 +140,11 @@ final class BucketChanges {
     /** Refuses a caller that has lost a race by a read. A ballot would cost an fsync, and disturb the next writer. */
     private CompletableFuture<?> requireAsSeen(BucketInfo seen) {
         String name = seen.name();
-        return buckets.known(name).info(name).equals(seen)
+        return buckets.whole(name)
+                        .filter(record -> record.info(name).equals(seen))
+                        .isPresent()
                 ? completedFuture(seen)
-                : buckets.newest(name, TIMEOUT)
+                : buckets.readWhole(name, TIMEOUT)
                         .thenCompose(record -> record.info(name).equals(seen)
                                 ? completedFuture(seen)
                                 : failedFuture(new PreconditionFailedException(

@@ -9,6 +9,7 @@ import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,7 @@ record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
     /** Stands for a bucket that has no record, because it was deleted or holds conflicts or uploads in parts. */
     static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS, BucketSettings.DEFAULTS);
 
+    private static final int BRIEF_WEIGHT = 2 << 10;
     private static final int FORMAT = 2;
     private static final int FORMAT_WITHOUT_SETTINGS = 1;
 
@@ -93,6 +95,39 @@ record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
         boolean on = settings.versioning() == Versioning.ON || theirs.versioning() == Versioning.ON;
         Versioning versioning = on ? Versioning.ON : keepsVersions() ? settings.versioning() : theirs.versioning();
         return with(new BucketSettings(versioning, settings.holds() || theirs.holds(), notes));
+    }
+
+    /** About the bytes of memory that the notes take. */
+    int weight() {
+        return settings.notes().entrySet().stream()
+                .mapToInt(BucketRecord::weight)
+                .sum();
+    }
+
+    private static int weight(Map.Entry<String, String> note) {
+        return ListingPageBuilder.BYTES_PER_PAIR
+                + note.getKey().length()
+                + note.getValue().length();
+    }
+
+    /** This record with only its shortest notes. A node can hold that much of every bucket. */
+    BucketRecord brief() {
+        if (weight() <= BRIEF_WEIGHT) {
+            return this;
+        }
+        Comparator<Map.Entry<String, String>> shortestFirst = Comparator.comparingInt(BucketRecord::weight);
+        Map<String, String> kept = new HashMap<>();
+        int left = BRIEF_WEIGHT;
+        for (Map.Entry<String, String> note : settings.notes().entrySet().stream()
+                .sorted(shortestFirst.thenComparing(Map.Entry::getKey))
+                .toList()) {
+            left -= weight(note);
+            if (left < 0) {
+                break;
+            }
+            kept.put(note.getKey(), note.getValue());
+        }
+        return with(new BucketSettings(settings.versioning(), settings.holds(), kept));
     }
 
     /** Whether its files can have markers and older versions. */

@@ -116,7 +116,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     /** Reads all keys with their secrets. A key that this version cannot read is left out, so that the others still work. */
     CompletableFuture<List<StoredKey>> stored(Duration timeout) {
-        return node.listAll(KEYS, timeout).thenApply(entries -> {
+        return node.listAll(KEYS, entry -> entry, timeout).thenApply(entries -> {
             List<StoredKey> keys = new ArrayList<>();
             for (ListResult.Entry entry : entries) {
                 try {

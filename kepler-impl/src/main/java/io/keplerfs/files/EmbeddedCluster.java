@@ -137,7 +137,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
         return calls.read(() -> {
             NameRules.checkBucket(name);
-            return services.buckets.require(name, PutOptions.DEFAULT_TIMEOUT).thenApply(record -> record.info(name));
+            return services.buckets.describe(name, PutOptions.DEFAULT_TIMEOUT);
         });
     }
 
@@ -148,13 +148,12 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return calls.read(() -> node.listAll(BucketRecord.BUCKETS, PutOptions.DEFAULT_TIMEOUT)
-                .thenApply(entries ->
-                        entries.stream().map(EmbeddedCluster::bucketInfo).toList()));
+        return calls.read(() -> services.lister.inTurn(
+                () -> node.listAll(BucketRecord.BUCKETS, EmbeddedCluster::bucketInfo, PutOptions.DEFAULT_TIMEOUT)));
     }
 
     private static BucketInfo bucketInfo(ListResult.Entry entry) {
-        return BucketRecord.fromBytes(entry.value().payload()).info(entry.key());
+        return BucketRecord.fromBytes(entry.value().payload()).brief().info(entry.key());
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.Notes;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import java.util.ArrayList;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class ListingPageBuilder {
     /** A page ends early at so many characters of keys and metadata. A thousand files could otherwise be 30 MB of JSON. */
     static final int FULL_WEIGHT = 256 << 10;
+
+    /** The memory that a pair of texts takes in a map, besides its characters. */
+    static final int BYTES_PER_PAIR = 100;
 
     /** What an entry of metadata weighs besides its characters. */
     private static final int ENTRY_WEIGHT = 16;
@@ -82,10 +86,11 @@ final class ListingPageBuilder {
     }
 
     static int weight(FileInfo file) {
-        return file.key().length()
-                + weight(file.metadata())
-                + file.notes().tag().length()
-                + weight(file.notes().pairs());
+        return weight(file.key(), file.metadata(), file.notes());
+    }
+
+    static int weight(String key, Map<String, String> metadata, Notes notes) {
+        return key.length() + weight(metadata) + notes.tag().length() + weight(notes.pairs());
     }
 
     private static int weight(Map<String, String> pairs) {

@@ -216,19 +216,23 @@ public record NodeContext(
         return list(bucket, BucketRecord.DEFAULT_SHARDS, new Fold(prefix, ""), after, limit, true, timeout);
     }
 
-    /** All registers of a reserved bucket with one shard, with payloads. The timeout is for each page. Thread-safe. */
-    CompletableFuture<List<ListResult.Entry>> listAll(String bucket, Duration timeout) {
-        return listRest(bucket, "", new ArrayList<>(), timeout);
+    /**
+     * All registers of a reserved bucket with one shard, with payloads. The timeout is for each page. Thread-safe.
+     *
+     * @param keep takes from an entry what stays in memory after its page
+     */
+    <T> CompletableFuture<List<T>> listAll(String bucket, Function<ListResult.Entry, T> keep, Duration timeout) {
+        return listRest(bucket, "", keep, new ArrayList<>(), timeout);
     }
 
-    private CompletableFuture<List<ListResult.Entry>> listRest(
-            String bucket, String after, List<ListResult.Entry> found, Duration timeout) {
+    private <T> CompletableFuture<List<T>> listRest(
+            String bucket, String after, Function<ListResult.Entry, T> keep, List<T> found, Duration timeout) {
         return list(bucket, 1, new Fold("", ""), after, ListOptions.MAX_PAGE_SIZE, true, timeout)
                 .thenCompose(page -> {
-                    found.addAll(page.entries());
+                    page.entries().forEach(entry -> found.add(keep.apply(entry)));
                     return page.more()
-                            ? listRest(bucket, page.next().orElseThrow(), found, timeout)
-                            : completedFuture(found);
+                            ? listRest(bucket, page.next().orElseThrow(), keep, found, timeout)
+                            : completedFuture(List.copyOf(found));
                 });
     }
 

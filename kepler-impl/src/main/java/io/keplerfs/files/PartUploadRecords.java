@@ -17,11 +17,14 @@ import io.keplerfs.files.PartUploadRecord.Attempt;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ChangeFunction;
+import io.keplerfs.register.ListResult;
 import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -164,14 +167,28 @@ record PartUploadRecords(
         String records = PartUploadName.RECORDS + bucket;
         String after = options.after().orElse("");
         return node.listRecords(records, options.prefix(), after, options.pageSize(), PutOptions.DEFAULT_TIMEOUT)
-                .thenApply(page -> new PartUploadPage(
-                        page.entries().stream()
-                                .map(entry -> info(
-                                        PartUploadName.of(new RegisterKey(records, 0, entry.key())),
-                                        PartUploadRecord.of(entry.value()).orElseThrow()))
-                                .filter(upload -> upload.state() != State.DONE)
-                                .toList(),
-                        page.next()));
+                .thenApply(found -> page(records, found));
+    }
+
+    /** Decodes only as many records as fit, because a record with many notes grows tenfold. */
+    private PartUploadPage page(String records, ListResult found) {
+        List<PartUploadInfo> uploads = new ArrayList<>();
+        String last = "";
+        int weight = 0;
+        for (ListResult.Entry entry : found.entries()) {
+            if (weight >= ListingPageBuilder.FULL_WEIGHT) {
+                return new PartUploadPage(uploads, Optional.of(last));
+            }
+            last = entry.key();
+            PartUploadInfo upload = info(
+                    PartUploadName.of(new RegisterKey(records, 0, last)),
+                    PartUploadRecord.of(entry.value()).orElseThrow());
+            if (upload.state() != State.DONE) {
+                uploads.add(upload);
+                weight += ListingPageBuilder.weight(upload.key(), upload.metadata(), upload.notes());
+            }
+        }
+        return new PartUploadPage(uploads, found.next());
     }
 
     PartUploadInfo info(PartUploadName name, PartUploadRecord record) {

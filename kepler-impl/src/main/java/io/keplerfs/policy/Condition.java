@@ -16,6 +16,9 @@ import java.util.regex.Pattern;
  * @param limitsCallers whether only certain addresses or users can fulfil the condition
  */
 record Condition(ConditionKey key, BiPredicate<List<String>, Evaluation> test, boolean limitsCallers) {
+    /** What it costs to get the values of a key from the request, besides their characters. */
+    private static final int STEPS_TO_ASK = 100;
+
     private static final String FOR_ALL = "ForAllValues:";
     private static final Pattern NAME =
             Pattern.compile("(ForAllValues:|ForAnyValue:)?(.*?)(IfExists)?", Pattern.DOTALL);
@@ -67,6 +70,8 @@ record Condition(ConditionKey key, BiPredicate<List<String>, Evaluation> test, b
     }
 
     boolean holds(Attempt attempt, Evaluation evaluation) {
-        return test.test(attempt.values(key), evaluation);
+        List<String> actual = attempt.values(key);
+        evaluation.spend(STEPS_TO_ASK + actual.stream().mapToInt(String::length).sum());
+        return test.test(actual, evaluation);
     }
 }

@@ -30,6 +30,10 @@ final class Evaluation {
         return user;
     }
 
+    int steps() {
+        return steps;
+    }
+
     void spend(int more) {
         steps += more;
         if (steps > MAX_STEPS) {

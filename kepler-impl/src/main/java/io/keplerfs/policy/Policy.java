@@ -1,6 +1,7 @@
 package io.keplerfs.policy;
 
 import java.util.List;
+import java.util.Optional;
 
 /** The policy of a bucket. Immutable. */
 public final class Policy {
@@ -38,11 +39,24 @@ public final class Policy {
     }
 
     /** One statement that denies outweighs all that allow. An attempt that takes too much work to judge is denied, too. */
-    public Verdict judge(Attempt attempt) {
+    public Verdict judge(Attempt attempt, StepBudget budget) {
+        Evaluation evaluation = new Evaluation(attempt.user());
         try {
-            return judge(attempt, new Evaluation(attempt.user()));
+            return judge(attempt, evaluation);
         } catch (Evaluation.TooMuchWorkException undecided) {
             return Verdict.DENY;
+        } finally {
+            budget.spend(evaluation.steps());
+        }
+    }
+
+    /** Whether a statement allows this action to this user on any resource, under any condition. In doubt the answer is yes. */
+    public boolean mayAllow(Optional<String> user, String action) {
+        Evaluation evaluation = new Evaluation(user);
+        try {
+            return statements.stream().anyMatch(statement -> statement.allows() && statement.names(action, evaluation));
+        } catch (Evaluation.TooMuchWorkException undecided) {
+            return true;
         }
     }
 

@@ -2,7 +2,6 @@ package io.keplerfs.policy;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -27,11 +26,16 @@ record Statement(
         }
     }
 
+    /** Whether the statement is about this action of the user of the evaluation. */
+    boolean names(String action, Evaluation evaluation) {
+        String user = evaluation.user().orElse(EVERYBODY);
+        String lower = action.toLowerCase(Locale.ROOT);
+        return users.includes(id -> id.equals(EVERYBODY) || id.equals(user))
+                && actions.includes(pattern -> pattern.matches(lower, evaluation));
+    }
+
     boolean appliesTo(Attempt attempt, Evaluation evaluation) {
-        Optional<String> user = attempt.user();
-        String action = attempt.action().toLowerCase(Locale.ROOT);
-        return users.includes(id -> id.equals(EVERYBODY) || id.equals(user.orElse(EVERYBODY)))
-                && actions.includes(pattern -> pattern.matches(action, evaluation))
+        return names(attempt.action(), evaluation)
                 && resources.includes(pattern -> pattern.matches(attempt.resource(), evaluation))
                 && conditions.stream().allMatch(condition -> holds(condition, attempt, evaluation));
     }

@@ -19,6 +19,8 @@ final class LocalListing {
     static final int FULL_BYTES = Transport.MAX_HEAD_BYTES / 2;
     /** Rows per query: few queries for a page of small rows, little memory for a page of large ones. */
     private static final int BATCH = 256;
+    /** Rows that are listed with their payloads may lack a summary, and then a query reads them whole. A bucket has up to 256 KiB. */
+    private static final int BATCH_WITH_PAYLOADS = 16;
 
     private LocalListing() {}
 
@@ -49,7 +51,7 @@ final class LocalListing {
         String after = request.after();
         int bytes = 0;
         while (rows.size() < limit) {
-            int batch = Math.min(limit - rows.size(), BATCH);
+            int batch = Math.min(limit - rows.size(), request.withPayload() ? BATCH_WITH_PAYLOADS : BATCH);
             List<RegisterRow> found =
                     snapshot.registers(RegisterRange.above(request.bucket(), request.shards(), fold, after, batch));
             for (RegisterRow register : found) {

@@ -18,9 +18,9 @@ record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, PublicAcce
     static final String OWNER = "s3.owner";
     static final String ACL = "s3.acl";
 
-    /** An entry lives as long as the node keeps this very record of the bucket. */
+    /** An entry lives as long as the node keeps this very record of the bucket, and has memory to spare. */
     private static final Cache<BucketSettings, BucketAccess> PARSED =
-            CacheBuilder.newBuilder().weakKeys().build();
+            CacheBuilder.newBuilder().weakKeys().softValues().build();
 
     static BucketAccess of(BucketInfo bucket) {
         return of(bucket.name(), bucket.settings());

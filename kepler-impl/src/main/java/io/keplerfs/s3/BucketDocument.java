@@ -2,7 +2,7 @@ package io.keplerfs.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.collect.MapMaker;
+import com.google.common.cache.CacheBuilder;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.web.Reply;
@@ -56,8 +56,11 @@ enum BucketDocument {
 
     /** Returns a reader that parses the document once for each record of a bucket, and not for each request. Thread-safe. */
     <T> Function<BucketInfo, Optional<T>> reader(Function<Xml, T> parser) {
-        ConcurrentMap<BucketSettings, Optional<T>> parsed =
-                new MapMaker().weakKeys().makeMap();
+        ConcurrentMap<BucketSettings, Optional<T>> parsed = CacheBuilder.newBuilder()
+                .weakKeys()
+                .softValues()
+                .<BucketSettings, Optional<T>>build()
+                .asMap();
         return bucket -> bucket.settings().notes().containsKey(note)
                 ? parsed.computeIfAbsent(
                         bucket.settings(), settings -> xml(settings).map(parser))

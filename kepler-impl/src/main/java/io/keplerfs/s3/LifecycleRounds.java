@@ -70,7 +70,9 @@ final class LifecycleRounds implements AutoCloseable {
                 "all buckets",
                 () -> cluster.buckets().stream()
                         .takeWhile(bucket -> !walker.isShutdown())
-                        .forEach(this::walkIfDue));
+                        // The listing lacks long notes, such as the rules.
+                        .map(BucketInfo::name)
+                        .forEach(name -> attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)))));
     }
 
     /** Returns when the walk has ended. */

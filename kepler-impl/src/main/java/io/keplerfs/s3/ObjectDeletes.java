@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 /** Serves DeleteObject and DeleteObjects. */
 final class ObjectDeletes {
     private static final int MAX_KEYS = 1000;
+    private static final int MAX_VERSION_ID_LENGTH = 100;
 
-    /** What a key and its result hold in memory, about. */
+    /** What a key and its result hold in memory, at least. */
     private static final int BYTES_PER_KEY = 256;
 
     /** Deletes of one request that run at a time. They share the fsyncs of their owners. */
@@ -37,13 +38,24 @@ final class ObjectDeletes {
                     request.hasHeader("x-amz-if-match-size") || request.hasHeader("x-amz-if-match-last-modified-time"));
         }
 
+        /** The answer repeats key and version, so one that is too long refuses the whole request. */
         static Target of(Xml object) {
+            String key = object.required("Key").text();
+            S3Request.checkKey(key);
+            Optional<String> versionId = object.text("VersionId").filter(id -> !id.isEmpty());
+            if (versionId.orElse("").length() > MAX_VERSION_ID_LENGTH) {
+                throw S3Error.INVALID_ARGUMENT.because("a VersionId may have " + MAX_VERSION_ID_LENGTH + " characters");
+            }
             return new Target(
-                    object.required("Key").text(),
-                    object.text("VersionId").filter(id -> !id.isEmpty()),
+                    key,
+                    versionId,
                     object.text("ETag").filter(etag -> !etag.isEmpty()),
                     object.child("Size").isPresent()
                             || object.child("LastModifiedTime").isPresent());
+        }
+
+        int weight() {
+            return Math.max(BYTES_PER_KEY, key.length() + etag.orElse("").length());
         }
 
         Xml toXml(String name) {
@@ -64,6 +76,7 @@ final class ObjectDeletes {
     }
 
     static void deleteMany(Call call) {
+        call.permissions().checkMayDeleteAny();
         call.xml("Delete", document -> {
             List<Target> targets =
                     document.children("Object").stream().map(Target::of).toList();
@@ -76,7 +89,7 @@ final class ObjectDeletes {
                     .filter("true"::equalsIgnoreCase)
                     .isPresent();
             CompletableFuture<List<Xml>> results =
-                    call.join(targets.size() * BYTES_PER_KEY, () -> deleteAll(call, targets));
+                    call.join(targets.stream().mapToInt(Target::weight).sum(), () -> deleteAll(call, targets));
             call.answerWhenDone(new Encryption.None(), results.thenApply(all -> reply(all, quiet)));
         });
     }

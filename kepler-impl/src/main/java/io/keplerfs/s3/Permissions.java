@@ -7,11 +7,12 @@ import io.keplerfs.admin.User;
 import io.keplerfs.policy.Attempt;
 import io.keplerfs.policy.Policy;
 import io.keplerfs.policy.Policy.Verdict;
+import io.keplerfs.policy.StepBudget;
 import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Decides what the caller of one request may do in one bucket. Every {@code check} throws AccessDenied. Immutable.
+ * Decides what the caller of one request may do in one bucket. Every {@code check} throws AccessDenied. Thread-safe.
  *
  * <ol>
  *   <li>A Deny of the bucket's policy refuses everybody. Only the policy itself stays open to those who manage the bucket.
@@ -26,6 +27,7 @@ final class Permissions {
     private final BucketAccess access;
     private final String key;
     private final RequestFacts facts;
+    private final StepBudget steps = new StepBudget();
 
     Permissions(S3Request request, Operation operation, Requester requester, BucketInfo bucket, Instant now) {
         this(requester, bucket, request.key(), RequestFacts.of(request, operation, now));
@@ -134,8 +136,22 @@ final class Permissions {
         }
     }
 
-    /** For each key of DeleteObjects. */
+    /** For DeleteObjects, before its body is read. A user gets a refusal for each key instead, as at AWS. */
+    void checkMayDeleteAny() {
+        Policy policy = access.policy();
+        if (requester.isAnonymous()
+                && !isEntitled(Need.TO_WRITE, Notes.NONE)
+                && !policy.mayAllow(user, facts.operation().action())
+                && !policy.mayAllow(user, facts.operation().actionOnVersion())) {
+            throw refusal(facts.action(), "");
+        }
+    }
+
+    /** For each key of DeleteObjects. Throws SlowDown once the keys before it have used up the steps of the request. */
     void checkDelete(String deletedKey, Optional<String> versionId) {
+        if (steps.isSpent()) {
+            throw S3Error.SLOW_DOWN.because("the policy takes too long to judge so many keys. Send this one again");
+        }
         require(deletedKey, facts.withVersion(versionId));
     }
 
@@ -188,7 +204,7 @@ final class Permissions {
         Policy policy = access.policy();
         return policy.isEmpty()
                 ? Verdict.NO_OPINION
-                : policy.judge(new Attempt(user, action, resource(objectKey), judged));
+                : policy.judge(new Attempt(user, action, resource(objectKey), judged), steps);
     }
 
     private boolean isEntitled(Need need, Notes object) {

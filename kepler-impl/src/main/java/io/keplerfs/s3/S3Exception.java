@@ -1,5 +1,6 @@
 package io.keplerfs.s3;
 
+import com.google.common.base.Ascii;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -7,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /** Ends a request with an error of S3. It has no stack trace, because a refusal is an ordinary answer. */
 final class S3Exception extends RuntimeException {
     private static final long serialVersionUID = 1L;
+    /** A message may quote the request, and the answer to DeleteObjects has a thousand messages. */
+    private static final int MAX_MESSAGE_LENGTH = 500;
 
     private final S3Error error;
     private final transient Map<String, String> headers;
@@ -20,7 +23,7 @@ final class S3Exception extends RuntimeException {
     }
 
     private S3Exception(S3Error error, String message, @Nullable Throwable cause, Map<String, String> headers) {
-        super(message, cause, false, false);
+        super(Ascii.truncate(message, MAX_MESSAGE_LENGTH, "..."), cause, false, false);
         this.error = error;
         this.headers = headers;
     }

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.memory.MemoryStore;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.rpc.MessageKind;
@@ -70,5 +73,26 @@ class BucketCatalogTest {
 
         assertThat(store.read(tables -> tables.setting("bucket/files")).join())
                 .hasValueSatisfying(bytes -> assertThat(bytes).isEmpty());
+    }
+
+    @Test
+    void evictedNotesAreReadAgainAndNeverCountAsAbsent() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        KeplerCluster first = cluster.node(1).cluster;
+        BucketSettings large = BucketSettings.DEFAULTS.withNote("policy", "a".repeat(250_000));
+        for (int i = 0; i < 35; i++) {
+            cluster.await(first.createBucketAsync("large" + i, large));
+        }
+        cluster.network.courier((from, to, kind) -> from.equals(to) ? 0 : Courier.LOST);
+
+        assertThat(cluster.await(first.bucketInfoAsync("large34")).settings()).isEqualTo(large);
+        Throwable evicted = cluster.await(
+                first.bucketInfoAsync("large0").handle((found, failure) -> CompletionFailures.unwrap(failure)));
+        assertThat(evicted).isInstanceOf(UnavailableException.class);
+        cluster.await(first.bucket("large0")
+                .putAsync("k", new byte[1], PutOptions.defaults().withDurability(Durability.FAST)));
+
+        cluster.network.courier((from, to, kind) -> 0);
+        assertThat(cluster.await(first.bucketInfoAsync("large0")).settings()).isEqualTo(large);
     }
 }

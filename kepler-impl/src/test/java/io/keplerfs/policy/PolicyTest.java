@@ -30,11 +30,12 @@ class PolicyTest {
 
     private static Verdict judge(Policy policy, String user, String action, String resource) {
         return policy.judge(
-                new Attempt(Optional.of(user).filter(id -> !id.isEmpty()), action, resource, key -> List.of()));
+                new Attempt(Optional.of(user).filter(id -> !id.isEmpty()), action, resource, key -> List.of()),
+                new StepBudget());
     }
 
     private static Verdict judge(Policy policy, Attempt.Facts facts) {
-        return policy.judge(new Attempt(Optional.of("ann"), "s3:GetObject", "photos/a", facts));
+        return policy.judge(new Attempt(Optional.of("ann"), "s3:GetObject", "photos/a", facts), new StepBudget());
     }
 
     @Test

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Instant;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +52,13 @@ class XmlTest {
                 "<!DOCTYPE Root SYSTEM 'http://127.0.0.1:1/'><Root/>",
                 "<?xml version='1.1'?><Root>&#x1;</Root>",
                 "<Root>" + "<a>".repeat(10) + "</a>".repeat(10) + "</Root>",
-                "<Root>" + "<a/>".repeat(60_000) + "</Root>");
+                "<Root>" + "<a/>".repeat(60_000) + "</Root>",
+                "<?a?>".repeat(120_000) + "<Root/>",
+                "<Root><a:1/></Root>",
+                "<Root>" + "a".repeat(4000) + "<!---->" + "a".repeat(97) + "</Root>",
+                IntStream.range(0, 17)
+                        .mapToObj(i -> " xmlns:a" + i + "='u'")
+                        .collect(Collectors.joining("", "<Root", "/>")));
     }
 
     @ParameterizedTest(name = "{index}")
