@@ -29,6 +29,8 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.repair.UploadNeedCheck;
+import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
@@ -212,6 +214,32 @@ class VersionsTest {
         cluster.pass(HOUR.plusSeconds(1));
         bucket.remove("a", held.version());
         assertThat(bucket.list("")).isEmpty();
+    }
+
+    @Test
+    void aNodeThatMissedAChangeOfTheBucketIsToldAgain() {
+        cluster.put(3, "a", SMALL);
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.BUCKET_CHANGED ? SimNetwork.Courier.LOST : 0);
+        bucket.change(settings -> settings.withNote("policy", "closed"));
+        cluster.network.courier((from, to, kind) -> 0);
+
+        cluster.pass(Duration.ofSeconds(2));
+
+        assertThat(cluster.await(cluster.node(3).cluster.bucketInfoAsync(VirtualCluster.BUCKET))
+                        .settings()
+                        .notes())
+                .containsKey("policy");
+    }
+
+    @Test
+    void aWallClockThatIsAheadDoesNotMakeAnUploadOld() {
+        String id = cluster.await(bucket.at(1).beginPartsAsync("a", PLAIN)).id();
+        cluster.node(3).process.jump(Duration.ofDays(365));
+
+        assertThat(cluster.await(bucket.at(3).partUploads().get("a", id).infoAsync())
+                        .begunAt())
+                .isAfter(Instant.ofEpochMilli(cluster.node(3).process.wallMillis())
+                        .minus(HOUR.multipliedBy(2)));
     }
 
     @Test

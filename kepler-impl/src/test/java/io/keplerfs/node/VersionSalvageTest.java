@@ -126,6 +126,31 @@ class VersionSalvageTest {
     }
 
     @Test
+    void lifecycleRulesComeBackAfterTheLastVersion() throws IOException {
+        try (KeplerNode lost = start("lost")) {
+            lost.cluster()
+                    .createBucket(
+                            "logs",
+                            BucketSettings.DEFAULTS
+                                    .withNote("s3.lifecycle", "rules")
+                                    .withNote("s3.lifecycle-round", "1"));
+            lost.cluster().bucket("logs").put("a", new byte[1]);
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh")) {
+            List<BucketInfo> meanwhile = new ArrayList<>();
+            salvage.restoreInto(
+                    fresh.cluster(),
+                    result -> meanwhile.add(
+                            fresh.cluster().bucketInfoAsync("logs").join()));
+
+            assertThat(meanwhile).extracting(BucketInfo::settings).containsExactly(BucketSettings.DEFAULTS);
+            assertThat(fresh.cluster().bucketInfo("logs").settings().notes()).containsOnlyKeys("s3.lifecycle");
+        }
+    }
+
+    @Test
     void aLostPageIsReportedAndTheOtherVersionsAreFound() throws IOException {
         try (KeplerNode lost = start("lost")) {
             fill(lost.cluster());
