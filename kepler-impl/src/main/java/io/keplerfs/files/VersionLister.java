@@ -91,7 +91,9 @@ final class VersionLister {
     }
 
     private static boolean rises(FileInfo one, FileInfo next) {
-        return one.key().equals(next.key()) && one.version().compareTo(next.version()) < 0;
+        return one.key().equals(next.key())
+                && one.version().compareTo(next.version()) < 0
+                && !isOfSameMillisecond(one.version(), next.version());
     }
 
     /** Adds the versions behind this one. If it is gone, those from the first lower id on. No page before that place is read. */

@@ -239,7 +239,7 @@ class VersionsTest {
         assertThat(cluster.await(bucket.at(3).partUploads().get("a", id).infoAsync())
                         .begunAt())
                 .isAfter(Instant.ofEpochMilli(cluster.node(3).process.wallMillis())
-                        .minus(HOUR.multipliedBy(2)));
+                        .minus(Duration.ofHours(2)));
     }
 
     @Test
