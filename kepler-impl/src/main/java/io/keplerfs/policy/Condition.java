@@ -69,8 +69,8 @@ record Condition(ConditionKey key, BiPredicate<List<String>, Evaluation> test, b
                 && values.stream().noneMatch(value -> value.contains("${"));
     }
 
-    boolean holds(Attempt attempt, Evaluation evaluation) {
-        List<String> actual = attempt.values(key);
+    boolean holds(AccessRequest request, Evaluation evaluation) {
+        List<String> actual = request.values(key);
         evaluation.spend(STEPS_TO_ASK + actual.stream().mapToInt(String::length).sum());
         return test.test(actual, evaluation);
     }

@@ -8,7 +8,7 @@ public final class Policy {
     /** The policy of a bucket that has none. */
     public static final Policy NONE = new Policy(List.of());
 
-    /** What a policy says about an attempt. */
+    /** What a policy says about a request. */
     public enum Verdict {
         ALLOW,
         DENY,
@@ -38,11 +38,11 @@ public final class Policy {
         return statements.isEmpty();
     }
 
-    /** One statement that denies outweighs all that allow. An attempt that takes too much work to judge is denied, too. */
-    public Verdict judge(Attempt attempt, StepBudget budget) {
-        Evaluation evaluation = new Evaluation(attempt.user());
+    /** One statement that denies outweighs all that allow. A request that takes too much work to judge is denied, too. */
+    public Verdict judge(AccessRequest request, StepBudget budget) {
+        Evaluation evaluation = new Evaluation(request.user());
         try {
-            return judge(attempt, evaluation);
+            return judge(request, evaluation);
         } catch (Evaluation.TooMuchWorkException undecided) {
             return Verdict.DENY;
         } finally {
@@ -60,10 +60,10 @@ public final class Policy {
         }
     }
 
-    private Verdict judge(Attempt attempt, Evaluation evaluation) {
+    private Verdict judge(AccessRequest request, Evaluation evaluation) {
         Verdict verdict = Verdict.NO_OPINION;
         for (Statement statement : statements) {
-            if (statement.appliesTo(attempt, evaluation)) {
+            if (statement.appliesTo(request, evaluation)) {
                 if (!statement.allows()) {
                     return Verdict.DENY;
                 }

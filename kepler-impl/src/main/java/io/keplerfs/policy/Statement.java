@@ -34,15 +34,15 @@ record Statement(
                 && actions.includes(pattern -> pattern.matches(lower, evaluation));
     }
 
-    boolean appliesTo(Attempt attempt, Evaluation evaluation) {
-        return names(attempt.action(), evaluation)
-                && resources.includes(pattern -> pattern.matches(attempt.resource(), evaluation))
-                && conditions.stream().allMatch(condition -> holds(condition, attempt, evaluation));
+    boolean appliesTo(AccessRequest request, Evaluation evaluation) {
+        return names(request.action(), evaluation)
+                && resources.includes(pattern -> pattern.matches(request.resource(), evaluation))
+                && conditions.stream().allMatch(condition -> holds(condition, request, evaluation));
     }
 
     /** A settled condition counts in favour of the caller. */
-    private boolean holds(Condition condition, Attempt attempt, Evaluation evaluation) {
-        return attempt.facts().isSettled(condition.key()) ? allows : condition.holds(attempt, evaluation);
+    private boolean holds(Condition condition, AccessRequest request, Evaluation evaluation) {
+        return request.facts().isSettled(condition.key()) ? allows : condition.holds(request, evaluation);
     }
 
     boolean isPublic() {

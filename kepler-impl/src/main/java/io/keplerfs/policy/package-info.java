@@ -6,7 +6,7 @@
  * text → {@link PolicyJson} → {@link Policy} = list of {@link Statement}
  * Statement = users, actions and resources ({@link Wildcard}), and a list of {@link Condition}
  * Condition = {@link Operator}, {@link ConditionKey} and values
- * {@link Attempt} → Policy, within the steps of an {@link Evaluation} → allow, deny or no opinion
+ * {@link AccessRequest} → Policy, within the steps of an {@link Evaluation} → allow, deny or no opinion
  * </pre>
  */
 @NullMarked

@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that has passed the {@link Dispatcher}: all that its handler knows, and all that it can do. Confined to the event loop,
+ * A request that has passed the {@link S3Dispatcher}: all that its handler knows, and all that it can do. Confined to the event loop,
  * where {@link #then} runs its steps. Whatever a handler or a step throws becomes the answer.
  *
  * <p>A handler whose operation has a body checks what it can. Then it asks for the body once, with {@link #bytes}, {@link #xml} or

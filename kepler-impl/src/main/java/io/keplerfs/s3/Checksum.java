@@ -34,7 +34,7 @@ record Checksum(ChecksumAlgorithm algorithm, String value) {
     }
 
     private static Checksum composite(ChecksumAlgorithm algorithm, List<OfPart> parts) {
-        Digest digest = algorithm.start();
+        RunningHash digest = algorithm.start();
         parts.forEach(part -> digest.update(ByteBuffer.wrap(part.checksum.bytes())));
         return new Checksum(algorithm, of(algorithm, digest.finish()).value + "-" + parts.size());
     }

@@ -69,16 +69,16 @@ enum ChecksumAlgorithm {
     }
 
     /** Refuses XXHASH with NotImplemented in an application that lacks the library for it. */
-    Digest start() {
+    RunningHash start() {
         try {
             return switch (this) {
-                case CRC32 -> Digest.of32Bits(new java.util.zip.CRC32());
-                case CRC32C -> Digest.of32Bits(new java.util.zip.CRC32C());
+                case CRC32 -> RunningHash.of32Bits(new java.util.zip.CRC32());
+                case CRC32C -> RunningHash.of32Bits(new java.util.zip.CRC32C());
                 case CRC64NVME -> new Crc64Nvme();
-                case SHA1 -> Digest.named("SHA-1");
-                case SHA256 -> Digest.named("SHA-256");
-                case SHA512 -> Digest.named("SHA-512");
-                case MD5 -> Digest.named("MD5");
+                case SHA1 -> RunningHash.named("SHA-1");
+                case SHA256 -> RunningHash.named("SHA-256");
+                case SHA512 -> RunningHash.named("SHA-512");
+                case MD5 -> RunningHash.named("MD5");
                 case XXHASH64 -> XxHash.xxh64();
                 case XXHASH3 -> XxHash.xxh3();
                 case XXHASH128 -> XxHash.xxh128();
@@ -93,7 +93,7 @@ enum ChecksumAlgorithm {
     }
 
     byte[] digest(byte[] content) {
-        Digest digest = start();
+        RunningHash digest = start();
         digest.update(ByteBuffer.wrap(content));
         return digest.finish();
     }

@@ -14,7 +14,7 @@ final class ChunkSignatures {
 
     private final Seed seed;
     private String previous;
-    private Digest chunk = ChecksumAlgorithm.SHA256.start();
+    private RunningHash chunk = ChecksumAlgorithm.SHA256.start();
 
     /**
      * What the chunks take over from the signature of the request.

@@ -17,9 +17,9 @@ record ContentHashes(String md5, Optional<Checksum> checksum) {
 
     /** Hashes stored bytes while a copy reads them. */
     static final class Reader extends TappedStream {
-        private final Digest md5 = ChecksumAlgorithm.MD5.start();
+        private final RunningHash md5 = ChecksumAlgorithm.MD5.start();
         private final Optional<ChecksumAlgorithm> algorithm;
-        private final Optional<Digest> checksum;
+        private final Optional<RunningHash> checksum;
 
         Reader(InputStream source, Optional<ChecksumAlgorithm> algorithm) {
             super(source);

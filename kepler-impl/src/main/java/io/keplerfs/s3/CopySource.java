@@ -44,7 +44,7 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
         Encryption encryption = call.context()
                 .encryptionKeys
                 .open(stored.info().notes(), WrappingKey.ofCustomerForSource(call.request()));
-        ReadConditions conditions = new ReadConditions(call.request(), HEADER + "-", stored.info());
+        ObjectConditions conditions = new ObjectConditions(call.request(), HEADER + "-", stored.info());
         conditions.requireExpected();
         if (conditions.isKnownToClient()) {
             throw conditions.failed();

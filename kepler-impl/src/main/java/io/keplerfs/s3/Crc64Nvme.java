@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /** Computes CRC-64/NVME, which neither the JDK nor Guava has, eight bytes a step ("slicing by 8"). For one thread at a time. */
-final class Crc64Nvme implements Digest {
+final class Crc64Nvme implements RunningHash {
     /** Entry 256 * n + b is the CRC of the byte b followed by n zero bytes. */
     private static final long[] TABLE = table();
 

@@ -16,9 +16,9 @@ final class Handlers {
             case PUT_BUCKET_VERSIONING -> BucketVersioning.put(call);
 
             // Listings
-            case LIST_OBJECTS -> new Listing(call).objects();
-            case LIST_OBJECTS_V2 -> new Listing(call).objectsV2();
-            case LIST_OBJECT_VERSIONS -> new Listing(call).versions();
+            case LIST_OBJECTS -> new ObjectListing(call).objects();
+            case LIST_OBJECTS_V2 -> new ObjectListing(call).objectsV2();
+            case LIST_OBJECT_VERSIONS -> new ObjectListing(call).versions();
 
             // Objects
             case PUT_OBJECT -> ObjectPuts.put(call);

@@ -21,7 +21,7 @@ record ObjectAttributes(S3Request request, FileInfo object, Encryption encryptio
             FileInfo object = stored.info();
             List<String> asked = askedBy(request);
             Encryption encryption = ObjectRead.encryptionOf(object, call);
-            new ReadConditions(request, "", object).requireExpected();
+            new ObjectConditions(request, "", object).requireExpected();
             call.then(
                     asked.contains(PARTS) ? ObjectPart.allOf(call, stored) : completedFuture(List.<ObjectPart>of()),
                     parts -> {

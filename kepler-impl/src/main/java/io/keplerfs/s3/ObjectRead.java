@@ -20,7 +20,7 @@ final class ObjectRead {
     private final ObjectName name;
     private final FileSnapshot stored;
     private final FileInfo object;
-    private final ReadConditions conditions;
+    private final ObjectConditions conditions;
 
     /**
      * The bytes that a request asks for.
@@ -41,7 +41,7 @@ final class ObjectRead {
         this.name = name;
         this.stored = stored;
         this.object = stored.info();
-        this.conditions = new ReadConditions(request, "", object);
+        this.conditions = new ObjectConditions(request, "", object);
     }
 
     static void serve(Call call) {

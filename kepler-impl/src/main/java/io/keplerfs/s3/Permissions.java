@@ -4,7 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
-import io.keplerfs.policy.Attempt;
+import io.keplerfs.policy.AccessRequest;
 import io.keplerfs.policy.Policy;
 import io.keplerfs.policy.Policy.Verdict;
 import io.keplerfs.policy.StepBudget;
@@ -204,7 +204,7 @@ final class Permissions {
         Policy policy = access.policy();
         return policy.isEmpty()
                 ? Verdict.NO_OPINION
-                : policy.judge(new Attempt(user, action, resource(objectKey), judged), steps);
+                : policy.judge(new AccessRequest(user, action, resource(objectKey), judged), steps);
     }
 
     private boolean isEntitled(Need need, Notes object) {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.net.InetAddresses;
 import io.keplerfs.Notes;
-import io.keplerfs.policy.Attempt;
+import io.keplerfs.policy.AccessRequest;
 import io.keplerfs.policy.ConditionKey;
 import java.time.Instant;
 import java.util.List;
@@ -30,7 +30,7 @@ record RequestFacts(
         Notes object,
         Supplier<Tags> newTags,
         Function<String, Optional<String>> listing)
-        implements Attempt.Facts {
+        implements AccessRequest.Facts {
 
     static RequestFacts of(S3Request request, Operation operation, Instant now) {
         Need need = Need.of(operation, false);

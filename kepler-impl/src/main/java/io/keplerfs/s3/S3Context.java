@@ -30,7 +30,7 @@ final class S3Context {
 
     final EncryptionKeys encryptionKeys;
     final RequestLog log;
-    final Semaphore anonymousLookups = new Semaphore(Dispatcher.MOST_ANONYMOUS_LOOKUPS);
+    final Semaphore anonymousLookups = new Semaphore(S3Dispatcher.MOST_ANONYMOUS_LOOKUPS);
     private final KeyCache keys;
     private final LongSupplier clusterMillis;
 

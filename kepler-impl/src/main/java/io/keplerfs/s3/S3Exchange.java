@@ -24,7 +24,7 @@ final class S3Exchange extends WebExchange {
     private final S3Context context;
     private final String id;
 
-    /** The {@link Dispatcher} sets this and the next fields as it learns them. */
+    /** The {@link S3Dispatcher} sets this and the next fields as it learns them. */
     volatile @Nullable S3Request parsed;
 
     volatile @Nullable Operation operation;
@@ -54,7 +54,7 @@ final class S3Exchange extends WebExchange {
 
     @Override
     protected void serve() {
-        new Dispatcher(context, this).begin();
+        new S3Dispatcher(context, this).begin();
     }
 
     /** Anonymous callers are strangers. Only their transfers, which need reserved memory, share one account. */

@@ -26,7 +26,7 @@ final class VerifiedBody {
     private final Optional<ChunkSignatures.Seed> seed;
 
     /** An algorithm runs once, also if several claims need it. */
-    private final Map<ChecksumAlgorithm, Digest> running = new EnumMap<>(ChecksumAlgorithm.class);
+    private final Map<ChecksumAlgorithm, RunningHash> running = new EnumMap<>(ChecksumAlgorithm.class);
 
     private final Map<ChecksumAlgorithm, byte[]> digests = new EnumMap<>(ChecksumAlgorithm.class);
     private Optional<ChecksumAlgorithm> algorithm;
@@ -129,7 +129,7 @@ final class VerifiedBody {
         } else if (size > mostBytes) {
             checkSize(size);
         }
-        for (Digest digest : running.values()) {
+        for (RunningHash digest : running.values()) {
             digest.update(bytes.duplicate());
         }
     }

@@ -12,17 +12,17 @@ import java.nio.ByteBuffer;
 final class XxHash {
     private XxHash() {}
 
-    static Digest xxh64() {
+    static RunningHash xxh64() {
         return of64Bits(Hashing.xxh64().hashStream());
     }
 
-    static Digest xxh3() {
+    static RunningHash xxh3() {
         return of64Bits(Hashing.xxh3_64().hashStream());
     }
 
-    static Digest xxh128() {
+    static RunningHash xxh128() {
         HashStream128 hash = Hashing.xxh3_128().hashStream();
-        return Digest.of(bytes -> add(hash, bytes), () -> {
+        return RunningHash.of(bytes -> add(hash, bytes), () -> {
             HashValue128 value = hash.get();
             return ByteBuffer.allocate(2 * Long.BYTES)
                     .putLong(value.getMostSignificantBits())
@@ -31,8 +31,8 @@ final class XxHash {
         });
     }
 
-    private static Digest of64Bits(HashStream64 hash) {
-        return Digest.of(bytes -> add(hash, bytes), () -> Longs.toByteArray(hash.getAsLong()));
+    private static RunningHash of64Bits(HashStream64 hash) {
+        return RunningHash.of(bytes -> add(hash, bytes), () -> Longs.toByteArray(hash.getAsLong()));
     }
 
     private static void add(HashSink hash, ByteBuffer bytes) {

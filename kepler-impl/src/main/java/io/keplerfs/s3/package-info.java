@@ -2,15 +2,15 @@
  * Serves the S3 API of docs/s3.md for any {@link io.keplerfs.KeplerCluster}.
  *
  * <pre>
- * request:   S3Gateway → S3Exchange → Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)
+ * request:   S3Gateway → S3Exchange → S3Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)
  *            → Handlers → the class of the topic, with a Call
  * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
  * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
  * browsers:  Cors → CorsRules, WebsiteVisit → Website
  * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
- * buckets:   Buckets, BucketVersioning, Listing;  BucketDocument (all settings that are documents)
- * read:      ObjectName → ObjectRead (ReadConditions, ObjectPart), ObjectAttributes
+ * buckets:   Buckets, BucketVersioning, ObjectListing;  BucketDocument (all settings that are documents)
+ * read:      ObjectName → ObjectRead (ObjectConditions, ObjectPart), ObjectAttributes
  * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
  * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
  * cipher:    EncryptionKeys (KeyFile, BucketEncryption) → Encryption (WrappingKey, DataKey) → Keystream, DecryptedSnapshot

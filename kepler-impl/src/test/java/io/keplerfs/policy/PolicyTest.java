@@ -30,12 +30,12 @@ class PolicyTest {
 
     private static Verdict judge(Policy policy, String user, String action, String resource) {
         return policy.judge(
-                new Attempt(Optional.of(user).filter(id -> !id.isEmpty()), action, resource, key -> List.of()),
+                new AccessRequest(Optional.of(user).filter(id -> !id.isEmpty()), action, resource, key -> List.of()),
                 new StepBudget());
     }
 
-    private static Verdict judge(Policy policy, Attempt.Facts facts) {
-        return policy.judge(new Attempt(Optional.of("ann"), "s3:GetObject", "photos/a", facts), new StepBudget());
+    private static Verdict judge(Policy policy, AccessRequest.Facts facts) {
+        return policy.judge(new AccessRequest(Optional.of("ann"), "s3:GetObject", "photos/a", facts), new StepBudget());
     }
 
     @Test

@@ -36,7 +36,7 @@ class ChecksumTest {
     void eachAlgorithmGivesItsCheckValueWhereverTheBytesAreCut(ChecksumAlgorithm algorithm, String check) {
         ByteBuffer digits = ByteBuffer.wrap("123456789".getBytes(US_ASCII));
         for (int cut = 0; cut <= 9; cut++) {
-            Digest digest = algorithm.start();
+            RunningHash digest = algorithm.start();
             digest.update(digits.slice(0, cut));
             digest.update(digits.slice(cut, 9 - cut));
             assertThat(digest.finish()).asHexString().isEqualToIgnoringCase(check);

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** A hash or CRC that is being computed. For one thread at a time. */
-interface Digest {
+interface RunningHash {
     /** Adds the bytes of a buffer that has an array. It may change the position and byte order of the buffer. */
     void update(ByteBuffer bytes);
 
@@ -16,7 +16,7 @@ interface Digest {
     byte[] finish();
 
     /** A hash that every JDK has. */
-    static Digest named(String algorithm) {
+    static RunningHash named(String algorithm) {
         try {
             MessageDigest hash = MessageDigest.getInstance(algorithm);
             return of(hash::update, hash::digest);
@@ -25,12 +25,12 @@ interface Digest {
         }
     }
 
-    static Digest of32Bits(java.util.zip.Checksum crc) {
+    static RunningHash of32Bits(java.util.zip.Checksum crc) {
         return of(crc::update, () -> Ints.toByteArray((int) crc.getValue()));
     }
 
-    static Digest of(Consumer<ByteBuffer> update, Supplier<byte[]> finish) {
-        return new Digest() {
+    static RunningHash of(Consumer<ByteBuffer> update, Supplier<byte[]> finish) {
+        return new RunningHash() {
             @Override
             public void update(ByteBuffer bytes) {
                 update.accept(bytes);

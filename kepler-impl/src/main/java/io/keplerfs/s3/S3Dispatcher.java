@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>The handler checks the rest. Only when it asks for the body does the client get {@code 100 Continue}.
  */
-record Dispatcher(S3Context context, S3Exchange exchange) {
+record S3Dispatcher(S3Context context, S3Exchange exchange) {
     /** An unknown name costs a read from other nodes, which goes on when the client has left. So strangers get only so many at once. */
     static final int MOST_ANONYMOUS_LOOKUPS = 128;
 

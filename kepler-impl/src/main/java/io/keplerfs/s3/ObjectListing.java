@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Answers one request for a page of objects or of versions. */
-final class Listing {
+final class ObjectListing {
     /** Begins each continuation token, so that a key in its place is refused. */
     private static final String TOKEN_MARK = "k1.";
 
@@ -32,7 +32,7 @@ final class Listing {
     private final BucketAccess access;
     private final Map<String, Xml> owners = new HashMap<>();
 
-    Listing(Call call) {
+    ObjectListing(Call call) {
         this.call = call;
         this.request = call.request();
         this.query = ListQuery.of(request, "max-keys");
@@ -58,7 +58,7 @@ final class Listing {
         Optional<String> token = request.parameter("continuation-token");
         Optional<String> startAfter = request.parameter("start-after");
         String after = token.filter(text -> !text.isEmpty())
-                .map(Listing::keyOf)
+                .map(ObjectListing::keyOf)
                 .or(() -> startAfter)
                 .orElse("");
         call.then(objectsAfter(after), page -> {
@@ -69,7 +69,7 @@ final class Listing {
                     .with("ContinuationToken", token.orElse(null))
                     .with(
                             "NextContinuationToken",
-                            page.next().map(Listing::tokenOf).orElse(null))
+                            page.next().map(ObjectListing::tokenOf).orElse(null))
                     .with("StartAfter", encoded(startAfter));
             call.answer(withEntries(
                     result,

@@ -11,8 +11,8 @@ import java.util.Optional;
  * @param resource {@code bucket} or {@code bucket/key}
  * @param facts what conditions may ask
  */
-public record Attempt(Optional<String> user, String action, String resource, Facts facts) {
-    /** Tells the circumstances of an attempt. A policy asks only for what its conditions name. */
+public record AccessRequest(Optional<String> user, String action, String resource, Facts facts) {
+    /** Tells the circumstances of a request. A policy asks only for what its conditions name. */
     @FunctionalInterface
     public interface Facts {
         /** Returns no value if the request lacks the key. Never asked for {@link ConditionKey.Kind#USER}. */

@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * @param prefix of the names of the headers. Those for the source of a copy have one
  */
-record ReadConditions(S3Request request, String prefix, FileInfo object) {
+record ObjectConditions(S3Request request, String prefix, FileInfo object) {
     private static final Splitter LIST = Splitter.on(',').trimResults();
 
     /** Refuses the request with PreconditionFailed unless If-Match or If-Unmodified-Since holds. */
