@@ -30,5 +30,5 @@ curl --fail --silent --show-error --cacert "$CA_FILE" -o linked "$(aws s3 presig
 cmp "in/$ODD" linked
 
 old=$(aws s3api list-object-versions --bucket "$BUCKET" --prefix "in/$ODD" --query 'Versions[?!IsLatest].VersionId')
-aws s3api get-object --bucket "$BUCKET" --key "in/$ODD" --retry-of "$old" old
+aws s3api get-object --bucket "$BUCKET" --key "in/$ODD" --version-id "$old" old
 echo odd | cmp - old
