@@ -30,7 +30,8 @@ class ClusterPageIT {
 
     @Test
     void thePageFollowsFiveNodesThroughTheirTroubles() throws Exception {
-        Map<String, String> settings = Map.of("CHUNK_SIZE_MB", "1");
+        // A node that joins fetches its share within its own limit. The page must get to see that.
+        Map<String, String> settings = Map.of("CHUNK_SIZE_MB", "1", "REBALANCE_BANDWIDTH_MBPS", "1");
         try (Daemons nodes = Daemons.fiveInThreeZones(home, settings);
                 KeplerCluster cluster = nodes.b().connect();
                 Browser browser = new Browser(nodes.all())) {
