@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +17,9 @@ final class LeaseRenewals {
     private final Lease lease;
     private final ScheduledExecutorService executor;
     private final Consumer<KeplerException> lost;
-    private final AtomicBoolean ended = new AtomicBoolean();
     private final Future<?> renewals;
-    private volatile @Nullable Future<?> nextLook;
+    private @Nullable Future<?> nextLook;
+    private boolean ended;
 
     LeaseRenewals(Lease lease, Duration ttl, ScheduledExecutorService executor, Consumer<KeplerException> lost) {
         this.lease = lease;
@@ -41,17 +40,17 @@ final class LeaseRenewals {
 
     /** Looks again whenever the lease would end without a further renewal, because a renewal can hang for longer. */
     private void watch() {
-        if (ended.get()) {
-            return;
-        }
         Duration left = lease.remaining();
         if (left.isZero()) {
             tellIfLost(new UnavailableException(lease + " has not been renewed for its ttl"));
         } else {
-            nextLook = executor.schedule(this::watch, left.toNanos(), TimeUnit.NANOSECONDS);
-            if (ended.get()) {
-                cancelNextLook();
-            }
+            lookAgainIn(left);
+        }
+    }
+
+    private synchronized void lookAgainIn(Duration delay) {
+        if (!ended) {
+            nextLook = executor.schedule(this::watch, delay.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
@@ -61,19 +60,18 @@ final class LeaseRenewals {
         }
     }
 
-    /** @return false if they had ended before */
-    boolean end() {
-        boolean first = ended.compareAndSet(false, true);
+    /**
+     * Cancels all tasks before it returns, because an executor waits even for a task that is cancelled after its shutdown.
+     *
+     * @return false if they had ended before
+     */
+    synchronized boolean end() {
+        boolean first = !ended;
+        ended = true;
         renewals.cancel(false);
-        cancelNextLook();
-        return first;
-    }
-
-    /** An executor that is shut down waits for its tasks. */
-    private void cancelNextLook() {
-        Future<?> look = nextLook;
-        if (look != null) {
-            look.cancel(false);
+        if (nextLook != null) {
+            nextLook.cancel(false);
         }
+        return first;
     }
 }
