@@ -104,7 +104,7 @@ class NodeCommandTest {
         Result result = terminal.run("node", "--node-id=node-a", "--exit-with-stdin", "--json");
 
         JsonObject started = JsonParser.parseString(result.out()).getAsJsonObject();
-        assertThat(started.keySet()).containsExactly("event", "id", "label", "address", "http", "data", "pid");
+        assertThat(started.keySet()).containsExactly("event", "id", "label", "address", "http", "s3", "data", "pid");
         assertThat(result.err()).isEmpty();
     }
 
