@@ -65,6 +65,7 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
                     exchange.join(() -> bucket.joinAsync(key, pieces, options)),
                     file -> exchange.answer(FileUpload.reply(exchange, shown(exchange, file, options), options)));
         } else if (pieces.size() == 1) {
+            new NoteRights(exchange.caller, bucket.name()).checkPart(options.notes());
             PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
             int number = PartRoutes.number(AccessJson.required(to, "part"));
             exchange.then(

@@ -78,6 +78,13 @@ record NoteRights(Caller caller, String bucket) {
         }
     }
 
+    /** Whoever completes an upload trusts that a part with the tag of its own has its bytes. */
+    void checkPart(Notes notes) throws RefusedRequestException {
+        if (!notes.tag().isEmpty()) {
+            requireAll("choosing the tag of a part");
+        }
+    }
+
     /** Otherwise any user of S3 could make another user's empty bucket anew, and get what is put into it. */
     void checkDeletion(BucketSettings settings) throws RefusedRequestException {
         if (hasNoteOfS3(settings.notes())) {

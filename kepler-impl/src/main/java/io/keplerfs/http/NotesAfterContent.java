@@ -91,7 +91,11 @@ final class NotesAfterContent implements BodyReceiver {
             if (json == null) {
                 throw RefusedRequestException.invalid("the body has ended before the piece of length 0 and the notes");
             }
-            notes = new NoteRights(exchange.caller, exchange.target.bucket()).notes(JsonBody.parse(json.toByteArray()));
+            NoteRights rights = new NoteRights(exchange.caller, exchange.target.bucket());
+            notes = rights.notes(JsonBody.parse(json.toByteArray()));
+            if (exchange.target.query().text(PartRoutes.PART).isPresent()) {
+                rights.checkPart(notes);
+            }
             content.end();
         } catch (RefusedRequestException | RuntimeException refused) {
             exchange.fail(refused);

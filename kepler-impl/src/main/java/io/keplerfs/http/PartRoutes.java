@@ -36,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code /v1/uploads}: files that arrive in parts. Thread-safe, and never blocks. */
 record PartRoutes(KeplerCluster cluster) {
+    static final String PART = "part";
     private static final String UPLOAD = "upload";
-    private static final String PART = "part";
     private static final int SHA256_DIGITS = 64;
 
     /** Begins an upload, or completes the one that the request names. */

@@ -144,7 +144,7 @@ final class ObjectRead {
         HttpHeaders headers = reply.headers().set("Accept-Ranges", "bytes");
         ObjectHeaders.describe(object, headers);
         encryption.describe(headers);
-        Tagging.describe(object.notes(), headers);
+        Tagging.describe(call, object.notes(), headers);
         ObjectLock.describe(call, object.notes(), headers);
         BucketLifecycle.describe(call, object, headers);
         overrides().forEach(headers::set);

@@ -82,7 +82,7 @@ record RequestFacts(
             case SECURE_TRANSPORT -> Stream.of(String.valueOf(request.tls()));
             case CURRENT_TIME -> Stream.of(now.toString());
             case EPOCH_TIME -> Stream.of(String.valueOf(now.getEpochSecond()));
-            case HEADER -> request.header(key.name()).map(value -> text(key.name(), value)).stream();
+            case HEADER -> header(key.name()).stream();
             case LIST_PARAMETER -> listing.apply(key.name()).stream();
             case VERSION_ID -> versionId.stream();
             case EXISTING_TAG -> Stream.ofNullable(Tags.of(object).values().get(key.name()));
@@ -90,6 +90,13 @@ record RequestFacts(
             case REQUEST_TAG_NAMES -> newTags.get().values().keySet().stream();
         };
         return values.toList();
+    }
+
+    /** AWS knows only {@code If-None-Match: *} for writes, so policies take any such header as a promise to overwrite nothing. */
+    private Optional<String> header(String name) {
+        return request.header(name)
+                .filter(value -> !name.equals("if-none-match") || value.equals("*"))
+                .map(value -> text(name, value));
     }
 
     /** A source has many spellings, and a Deny must match them all. */

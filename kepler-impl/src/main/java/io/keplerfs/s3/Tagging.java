@@ -39,10 +39,10 @@ final class Tagging {
                 object -> call.answer(name.identify(object, Replies.noContent())));
     }
 
-    /** Adds the header of a read. */
-    static void describe(Notes object, HttpHeaders answer) {
+    /** Adds the header of a read, if the caller may read the tags. */
+    static void describe(Call call, Notes object, HttpHeaders answer) {
         int count = Tags.of(object).values().size();
-        if (count > 0) {
+        if (count > 0 && call.permissions().as(Operation.GET_OBJECT_TAGGING).allowsObject(object)) {
             answer.set("x-amz-tagging-count", count);
         }
     }

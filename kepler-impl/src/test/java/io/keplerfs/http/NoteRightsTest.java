@@ -16,12 +16,14 @@ import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Versions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.wire.NotesJson;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -115,6 +117,20 @@ class NoteRightsTest {
         assertForbidden(() -> bucket.annotate("own", Optional.empty(), notes -> OF_S3));
         assertForbidden(() -> bucket.annotate("of-s3", Optional.empty(), notes -> Notes.NONE));
         assertThat(embedded.find("new")).isEmpty();
+    }
+
+    @Test
+    void aWriterCannotPassItsBytesOffAsThePartOfAnother() throws Exception {
+        PartUpload begun = embedded.partUploads().begin("forged", Optional.empty(), PUT);
+        String tag = begun.put(1, CONTENT).tag();
+        embedded.put("other", new byte[1]);
+        PartUpload upload = user.bucket("held").partUploads().get("forged", begun.id());
+        PutOptions tagged = PUT.withNotes(Notes.NONE.withTag(tag));
+        Piece other = new Piece("held", "other", Optional.empty(), 0, 1);
+
+        assertForbidden(() -> upload.put(1, new ByteArrayInputStream(new byte[1]), tagged));
+        assertForbidden(() -> upload.join(1, other, tagged));
+        assertThat(upload.join(1, other, PUT).tag()).isNotEqualTo(tag);
     }
 
     @Test

@@ -87,6 +87,22 @@ class BucketPolicyTest {
     }
 
     @Test
+    void anEtagInIfNoneMatchDoesNotGetAroundAPolicyThatForbidsOverwriting() {
+        String bucket = bucketWith(deny("s3:PutObject", "/*") + when("Null", "s3:if-none-match", "true"));
+
+        ANN.put(bucket + "/a").header("If-None-Match", "\"x\"").send().isError(ACCESS_DENIED);
+        ANN.put(bucket + "/b").header("If-None-Match", "*").send().isOk();
+    }
+
+    @Test
+    void aReaderThatMayNotSeeTagsDoesNotLearnTheirNumber() {
+        String bucket = bucketWith(allow("s3:GetObject", "/*"));
+        ANN.put(bucket + "/a").header("x-amz-tagging", "a=b").send().isOk();
+
+        ANONYMOUS.get(bucket + "/a").send().isOk().lacksHeader("x-amz-tagging-count");
+    }
+
+    @Test
     void aBadPolicyLeavesTheOldOne() {
         String bucket = bucketWith(allow("s3:GetObject", "/*"));
 
