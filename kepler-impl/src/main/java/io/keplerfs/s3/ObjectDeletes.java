@@ -42,14 +42,14 @@ final class ObjectDeletes {
         static Target of(Xml object) {
             String key = object.required("Key").text();
             S3Request.checkKey(key);
-            Optional<String> versionId = object.text("VersionId").filter(id -> !id.isEmpty());
+            Optional<String> versionId = object.text("VersionId");
             if (versionId.orElse("").length() > MAX_VERSION_ID_LENGTH) {
                 throw S3Error.INVALID_ARGUMENT.because("a VersionId may have " + MAX_VERSION_ID_LENGTH + " characters");
             }
             return new Target(
                     key,
                     versionId,
-                    object.text("ETag").filter(etag -> !etag.isEmpty()),
+                    object.text("ETag"),
                     object.child("Size").isPresent()
                             || object.child("LastModifiedTime").isPresent());
         }

@@ -284,6 +284,16 @@ class ObjectsTest {
     }
 
     @Test
+    void anEmptyVersionOrEtagDeletesNothing() {
+        ANN.put(bucket + "/a").send().isOk();
+
+        delete(ANN, "<Object><Key>a</Key><VersionId/></Object><Object><Key>a</Key><ETag/></Object>")
+                .isOk()
+                .has("Error/Code", "InvalidArgument", "PreconditionFailed");
+        ANN.get(bucket + "/a").send().isOk();
+    }
+
+    @Test
     void deleteObjectsTakesOneToAThousandKeys() {
         String key = "<Object><Key></Key></Object>";
 
