@@ -42,8 +42,7 @@ final class Writes {
         return call.bucket().findAsync(call.request().key()).thenApply(present -> {
             if (present.isEmpty() && conditions.onlyIfPresent()) {
                 throw nothingToMatch();
-            } else if (present.filter(object -> excludes(conditions, object.tag()))
-                    .isPresent()) {
+            } else if (present.filter(object -> excludes(conditions, object)).isPresent()) {
                 throw S3Error.PRECONDITION_FAILED.because(
                         "a condition of the request excludes the object that the key has now");
             }
@@ -51,10 +50,10 @@ final class Writes {
         });
     }
 
-    private static boolean excludes(PutOptions conditions, String tag) {
+    private static boolean excludes(PutOptions conditions, FileInfo object) {
         return conditions.onlyIfAbsent()
-                || !conditions.ifTag().orElse(tag).equals(tag)
-                || conditions.ifNotTag().equals(Optional.of(tag));
+                || !conditions.ifTag().map(object::hasTag).orElse(true)
+                || conditions.ifNotTag().map(object::hasTag).orElse(false);
     }
 
     static S3Exception nothingToMatch() {

@@ -37,4 +37,19 @@ class NativeNotesTest {
         ANN.get(name + "/a").header("If-Match", etag).send().isOk().hasHeader("ETag", etag);
         ANN.put(name + "/a").header("If-Match", etag).send().isOk();
     }
+
+    @Test
+    void theCheckBeforeALargeBodyTakesTheSameETagAsTheCommit() throws Exception {
+        FileInfo file = bucket.put("a", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withTag("approved")));
+
+        try (S3Client.Connection connection = ANN.connect()) {
+            connection
+                    .say(ANN.put(name + "/a")
+                            .headers("If-Match", file.etag() + "-0", "Expect", "100-continue")
+                            .body("x".repeat(2 << 20))
+                            .head())
+                    .answer()
+                    .hasStatus(100);
+        }
+    }
 }
