@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The steps of docs/spring.md, as a project of its own. Install KeplerFS first. Try another Spring Boot with -Dspring-boot.version=3.5.16 -->
+<!-- The steps of docs/java/spring.md, as a project of its own. Install KeplerFS first. Try another Spring Boot with -Dspring-boot.version=3.5.16 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

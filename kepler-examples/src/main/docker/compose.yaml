@@ -1,4 +1,4 @@
-# Three nodes of kepler.jar. docs/deploying.md has the steps.
+# Three nodes of kepler.jar. docs/operating/deploying.md has the steps.
 # The containers share a network and the name kepler, which has the addresses of all of them.
 x-node: &node
   image: kepler:1

@@ -1,4 +1,4 @@
-# Three nodes of kepler.jar as a storage service. docs/deploying.md has the steps.
+# Three nodes of kepler.jar as a storage service. docs/operating/deploying.md has the steps.
 
 # One name with the addresses of all pods. The nodes must find each other before they are ready.
 apiVersion: v1

@@ -324,7 +324,7 @@ public interface Bucket {
     CompletableFuture<ListPage> listPageAsync(ListOptions options);
 
     /**
-     * Publishes the puts and deletes of this bucket, through whichever node they came. See docs/changes.md.
+     * Publishes the puts and deletes of this bucket, through whichever node they came. See docs/java/changes.md.
      *
      * <ul>
      *   <li>Each change arrives at least once. The changes of one key arrive in the order of its versions. A version that was

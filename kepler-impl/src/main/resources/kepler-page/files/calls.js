@@ -18,7 +18,7 @@ export const conditionHeaders = ({ ifMatch, ifNoneMatch }) => ({
 
 const hex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');
 
-/** Names a write, so that it happens at most once however often it is sent. See "Version ids" in docs/http.md. */
+/** Names a write, so that it happens at most once however often it is sent. See "Version ids" in docs/reference/http.md. */
 export function newVersionHeader() {
   const random = crypto.getRandomValues(new Uint8Array(8));
   random[0] = 0x80 | (random[0] & 0x3f);

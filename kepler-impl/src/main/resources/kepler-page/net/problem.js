@@ -1,4 +1,4 @@
-// Turns the errors of docs/http.md into sentences that say what to do.
+// Turns the errors of docs/reference/http.md into sentences that say what to do.
 const SENTENCES = {
   'unreachable': () => 'The node does not answer.',
   'unavailable': () => 'Too few nodes answer; nothing was changed.',

@@ -29,7 +29,7 @@ import javax.sql.DataSource;
  *
  * <p>A put stores the content as an unfinished {@link PartUpload}, and notes it in the table {@code kepler_outbox}, within the
  * transaction. A thread of the outbox completes the uploads of committed rows. Start one outbox in each instance of the application.
- * Each also completes what the others have left. See docs/outbox.md.
+ * Each also completes what the others have left. See docs/java/outbox.md.
  */
 public final class KeplerOutbox implements AutoCloseable {
     private final String writer = UUID.randomUUID().toString();
@@ -44,7 +44,7 @@ public final class KeplerOutbox implements AutoCloseable {
     }
 
     /**
-     * Creates the table {@code kepler_outbox}, unless it exists. Several instances may call this at once. docs/outbox.md has the
+     * Creates the table {@code kepler_outbox}, unless it exists. Several instances may call this at once. docs/java/outbox.md has the
      * statement for migration tools.
      */
     public static void createTable(DataSource database) throws SQLException {

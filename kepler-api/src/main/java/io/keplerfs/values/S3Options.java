@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param region the region that the endpoint names as its own. Clients may sign with any
  * @param signatureV2 whether clients may sign with the old Signature V2
  * @param lifecycleDay length of a day in lifecycle rules. Only tests shorten it
- * @param keyFile holds the keys for server-side encryption. See docs/s3.md#encryption
+ * @param keyFile holds the keys for server-side encryption. See docs/reference/s3.md#encryption
  */
 public record S3Options(
         int port,

@@ -72,7 +72,7 @@ class JavadocExamplesTest {
     @ParameterizedTest
     @ValueSource(strings = {"locks.md", "changes.md", "outbox.md"})
     void theFirstExampleOfADocumentIsCompiledCode(String name) {
-        String document = read(Path.of("..", "docs", name));
+        String document = read(Path.of("..", "docs", "java", name));
         int begin = document.indexOf("```java\n") + "```java\n".length();
 
         assertThat(compiled()).contains(lines(document.substring(begin, document.indexOf("\n```", begin))));

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Converts access keys to and from the JSON of docs/http.md, for gateway and client. Readers throw IllegalArgumentException for a
+ * Converts access keys to and from the JSON of docs/reference/http.md, for gateway and client. Readers throw IllegalArgumentException for a
  * value of the wrong type. Their messages repeat no secret.
  */
 public final class AccessJson {

@@ -1,5 +1,5 @@
 /**
- * Finds out who is calling. It knows nothing of HTTP, and docs/security.md has the rules.
+ * Finds out who is calling. It knows nothing of HTTP, and docs/operating/security.md has the rules.
  *
  * <pre>
  * key or {@link SignedLink} → {@link Authenticator} → {@link Caller} with its rights

@@ -12,7 +12,7 @@ import java.util.Objects;
 import okhttp3.HttpUrl;
 
 /**
- * Builds the URLs of docs/http.md, with a placeholder for the host that each attempt replaces.
+ * Builds the URLs of docs/reference/http.md, with a placeholder for the host that each attempt replaces.
  *
  * <p>All methods throw IllegalArgumentException for an invalid name.
  */

@@ -112,6 +112,6 @@ final class FileHeaders {
 
     private static ProtocolException malformed(Response response, String why) {
         return new ProtocolException("the response to " + response.request().method() + " "
-                + response.request().url() + " is not what docs/http.md says: " + why);
+                + response.request().url() + " is not what docs/reference/http.md says: " + why);
     }
 }

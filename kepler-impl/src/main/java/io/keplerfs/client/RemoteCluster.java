@@ -32,7 +32,7 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Uses a cluster through its HTTP gateways (docs/http.md). Thread-safe.
+ * Uses a cluster through its HTTP gateways (docs/reference/http.md). Thread-safe.
  *
  * <p>A call goes to the gateway that answered last. It moves on to the next gateway where that is safe:
  *

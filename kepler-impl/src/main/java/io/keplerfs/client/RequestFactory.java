@@ -32,7 +32,7 @@ import okhttp3.Request;
 import okhttp3.RequestBody;
 
 /**
- * Builds the requests of docs/http.md. Thread-safe.
+ * Builds the requests of docs/reference/http.md. Thread-safe.
  *
  * <p>Every write gets its version id here, before it is sent. If the response is lost, the client can repeat the write with the
  * same id, or tell the id to the caller.

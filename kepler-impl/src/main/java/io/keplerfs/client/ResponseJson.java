@@ -359,7 +359,8 @@ final class ResponseJson {
         } catch (RuntimeException unexpected) {
             ProtocolException malformed = new ProtocolException(
                     "the response to " + response.request().method() + " "
-                            + response.request().url() + " is not what docs/http.md says: " + unexpected.getMessage());
+                            + response.request().url() + " is not what docs/reference/http.md says: "
+                            + unexpected.getMessage());
             malformed.initCause(unexpected);
             throw malformed;
         }

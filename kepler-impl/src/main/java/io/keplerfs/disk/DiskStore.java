@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Transactions complete on the thread {@code kepler-<label>-store-writer}, and so do queries that waited for one.
  * All other calls complete on {@code store-reader} and
- * {@code store-worker} threads. Do not call {@link #close} on any of them. {@code docs/formats.md} and {@code DataDirectory}
+ * {@code store-worker} threads. Do not call {@link #close} on any of them. {@code docs/internals/formats.md} and {@code DataDirectory}
  * draw the layout of the directory.
  */
 public final class DiskStore implements Store {

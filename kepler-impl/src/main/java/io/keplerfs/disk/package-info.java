@@ -34,7 +34,7 @@
  * <li>{@code CommitLog} appends them and calls fdatasync. SQLite commits and syncs seconds later
  * </ol>
  *
- * <p>{@code docs/formats.md} draws the formats, and so does the class that writes each of them.
+ * <p>{@code docs/internals/formats.md} draws the formats, and so does the class that writes each of them.
  */
 @NullMarked
 package io.keplerfs.disk;

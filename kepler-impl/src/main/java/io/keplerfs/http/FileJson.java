@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Writes files and their listings as the JSON of docs/http.md. It builds no tree, because a page has a thousand files.
+ * Writes files and their listings as the JSON of docs/reference/http.md. It builds no tree, because a page has a thousand files.
  *
  * @param caller decides which notes are shown
  */

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Serves the HTTP API of docs/http.md for one cluster, on a port of a {@link WebServer}. */
+/** Serves the HTTP API of docs/reference/http.md for one cluster, on a port of a {@link WebServer}. */
 public final class HttpGateway implements WebService {
     private final GatewayContext context;
     private final Dispatcher dispatcher;

@@ -24,7 +24,7 @@ import java.util.Locale;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Converts values of the API to the JSON of docs/http.md. */
+/** Converts values of the API to the JSON of docs/reference/http.md. */
 final class Json {
 
     private Json() {}

@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Converts what the monitor has found to the JSON of docs/http.md. */
+/** Converts what the monitor has found to the JSON of docs/reference/http.md. */
 final class MonitorJson {
     private MonitorJson() {}
 

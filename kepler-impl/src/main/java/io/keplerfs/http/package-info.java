@@ -1,11 +1,11 @@
 /**
- * Serves the HTTP API of docs/http.md on a port of the {@link io.keplerfs.web.WebServer}, for any {@link io.keplerfs.KeplerCluster}.
+ * Serves the HTTP API of docs/reference/http.md on a port of the {@link io.keplerfs.web.WebServer}, for any {@link io.keplerfs.KeplerCluster}.
  *
  * <pre>
  * request:   HttpGateway → Exchange → Admission (RequestTarget, BrowserGuard, key or link, Permission) → Dispatcher
  * operation: Dispatcher → FileUpload, FileDownload, VersionRoutes, RepairRoutes, ... → KeplerCluster
  * notes:     NoteRights says who sees and writes them. NotesAfterContent takes them from the body of a put
- * page:      Dispatcher → PageRoutes → PageAssets (the resources in kepler-page, see docs/page.md)
+ * page:      Dispatcher → PageRoutes → PageAssets (the resources in kepler-page, see docs/operating/page.md)
  * events:    EventFeed → ClusterMonitor → ClusterEvents (what has changed, as MonitorJson) → EventStream of each listener
  * end:       Exchange.ended → AuditLog
  * error:     Exchange.fail → ExceptionMapper → Problem → Reply

@@ -1,5 +1,5 @@
 /**
- * Events for the Java Flight Recorder. docs/metrics.md lists their fields.
+ * Events for the Java Flight Recorder. docs/reference/metrics.md lists their fields.
  *
  * <pre>
  * node → FlightEvents (is there a recorder?) → CallEvent.Put, CallEvent.Get, RepairEvent, MemberChangedEvent

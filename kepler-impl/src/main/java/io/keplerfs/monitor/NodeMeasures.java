@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the metrics of a node, for {@code /metrics} and for {@link io.keplerfs.KeplerNode#measures}. docs/metrics.md explains them. */
+/** Lists the metrics of a node, for {@code /metrics} and for {@link io.keplerfs.KeplerNode#measures}. docs/reference/metrics.md explains them. */
 public final class NodeMeasures {
     /** How long a caller waits for the health and the status. After that it gets the metrics of this node only. */
     public static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);

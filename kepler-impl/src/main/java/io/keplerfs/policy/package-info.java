@@ -1,6 +1,6 @@
 /**
  * Reads and evaluates the policies of buckets, which are written in the language of AWS. It knows nothing of HTTP or of the store,
- * and docs/s3.md has the rules.
+ * and docs/reference/s3.md has the rules.
  *
  * <pre>
  * text → {@link PolicyJson} → {@link Policy} = list of {@link Statement}

@@ -10,7 +10,7 @@ import io.keplerfs.values.VersionId;
 
 /**
  * Answers the messages of Paxos for one register (CASPaxos). Each method is a function from a row to a row, without
- * side effects. The answer may be sent only after the new row is durable. See docs/protocol.md#a-write-in-two-rounds.
+ * side effects. The answer may be sent only after the new row is durable. See docs/internals/protocol.md#a-write-in-two-rounds.
  */
 public final class Acceptor {
     private Acceptor() {}
@@ -100,7 +100,7 @@ public final class Acceptor {
      *   <li>The new owner adds the writes that the old owner remembers.
      * </ul>
      *
-     * <p>See docs/protocol.md#moving-registers.
+     * <p>See docs/internals/protocol.md#moving-registers.
      *
      * @return {@code row} itself if the old row adds nothing
      */

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  *
  * <p>The floor is stored as the promise of a register with an empty key, which no file has. So it becomes durable
  * together with the removal, and it moves to new owners with the other registers, where {@link Acceptor#merge} keeps
- * the higher one. See docs/protocol.md#tombstones-and-floors.
+ * the higher one. See docs/internals/protocol.md#tombstones-and-floors.
  *
  * <p>The floor also has the highest stamp of the removed tombstones. A change feed that meets it knows that it has missed one.
  */

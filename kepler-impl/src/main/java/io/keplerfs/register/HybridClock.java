@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The store keeps a mark ahead of the time, and no ballot is made above it. After a restart, ballots begin at the mark. Setting
  * {@value #SETTING} has the mark and its date on the wall clock, both as a long. Confined to the loop, except where a method says
- * otherwise. See docs/protocol.md#clocks.
+ * otherwise. See docs/internals/protocol.md#clocks.
  */
 public final class HybridClock {
     static final String SETTING = "clock";

@@ -5,7 +5,7 @@ import io.keplerfs.values.NodeId;
 
 /**
  * Tells which ownership stage this node has entered, so that requests of other stages are refused. The {@code view}
- * package implements it. Thread-safe. See docs/protocol.md#stages.
+ * package implements it. Thread-safe. See docs/internals/protocol.md#stages.
  */
 public interface OwnershipStageGate {
     /**

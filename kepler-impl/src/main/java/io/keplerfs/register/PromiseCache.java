@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Caches ballots that a majority has already promised to this node, so that the next change of a key skips the prepare
  * round. An accept can ask for the promise of the next ballot. The cache keeps that ballot and the accepted value for
  * the keys changed last. A restart loses it, which costs one round trip per key and nothing else. Confined to the loop.
- * See docs/protocol.md#one-round-trip.
+ * See docs/internals/protocol.md#one-round-trip.
  */
 final class PromiseCache {
     /** A new version carries the time of its ballot, so this is how far that time may lag behind the clock. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Reads one register so that the result is linearizable. The nearest owner sends the value, the others send only their
  * ballots. If a majority has the newest ballot, the read ends after one round trip. Otherwise the read first writes the
  * newest value back to a majority, because a reader must not show a value that may vanish. Confined to the loop. See
- * docs/protocol.md#reads.
+ * docs/internals/protocol.md#reads.
  */
 final class RegisterRead {
     /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. */

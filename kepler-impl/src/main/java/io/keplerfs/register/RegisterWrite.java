@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs one change of one register, from the first message to the result (CASPaxos). See
- * docs/protocol.md#a-write-in-two-rounds.
+ * docs/internals/protocol.md#a-write-in-two-rounds.
  *
  * <p>An attempt is a prepare round and an accept round under one new ballot and with the owners of one stage, because a
  * promise of one stage says nothing about the owners of another. The first attempt can skip the prepare round if the
@@ -235,7 +235,7 @@ final class RegisterWrite {
 
     /**
      * Applies the at-most-once rules: (a) this write is current, (b) it is an ancestor of the current value, (c) a
-     * majority of the owners may remember it, (d) it never happened. See docs/protocol.md#at-most-once.
+     * majority of the owners may remember it, (d) it never happened. See docs/internals/protocol.md#at-most-once.
      */
     private void onPromises(Round round, Ballot ballot) {
         if (!mayHaveBeenAccepted() && isRemembered(round)) {

@@ -138,7 +138,7 @@ public final class Registers {
      * written again under a new ballot, so that no older ballot can win any more.
      *
      * <p>Call it on the node that coordinated the write, because the clock of that node is above every ballot it ever
-     * made. See docs/protocol.md#resolving-a-write-in-doubt.
+     * made. See docs/internals/protocol.md#resolving-a-write-in-doubt.
      *
      * @param window the ballots to use. With {@link BallotWindow#from} the end of the coordinator's window any node can call it,
      *     and even a live coordinator fails from then on

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * older tombstones of that shard, so the caller need not ask it again in this stage.
  *
  * <p>An owner that removes a row also raises the {@link BallotFloor} of the shard, so that no write from before the
- * delete is accepted later. See docs/protocol.md#tombstones-and-floors.
+ * delete is accepted later. See docs/internals/protocol.md#tombstones-and-floors.
  *
  * <pre>
  * request     u8 kind | long stage | bool remove | list of (register, ballot accepted)

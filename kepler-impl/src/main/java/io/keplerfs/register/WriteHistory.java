@@ -14,7 +14,7 @@ import java.util.Map;
 
 /**
  * Remembers which writes an owner of a register has accepted, and their ancestors. A writer that does not know whether
- * its write happened learns from it that it may have. See docs/protocol.md#at-most-once, rules c and d.
+ * its write happened learns from it that it may have. See docs/internals/protocol.md#at-most-once, rules c and d.
  *
  * <pre>
  * format      u8, 1

@@ -15,7 +15,7 @@
  * on disk:               RegisterValue, WriteHistory
  * </pre>
  *
- * <p>The rules are in docs/protocol.md.
+ * <p>The rules are in docs/internals/protocol.md.
  */
 @NullMarked
 package io.keplerfs.register;

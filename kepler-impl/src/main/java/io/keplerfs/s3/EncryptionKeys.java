@@ -18,7 +18,7 @@ final class EncryptionKeys {
 
     /**
      * Stands in for the key of SSE-S3 on a node without a key file. It is no secret. Such an object is safe from those who have its
-     * chunks, but not from those who have its notes. See docs/s3.md#encryption.
+     * chunks, but not from those who have its notes. See docs/reference/s3.md#encryption.
      */
     private static final WrappingKey OPEN_KEY =
             new WrappingKey(Kind.S3, "", new SecretKeySpec(new byte[DataKey.BYTES], "AES"));
@@ -85,7 +85,7 @@ final class EncryptionKeys {
         if (warned.compareAndSet(false, true)) {
             log.warn(
                     "a client asks for SSE-S3, but S3_KEY_FILE is not set. The key of each object is stored with its notes, so a"
-                            + " stolen disk reveals the object. See docs/s3.md#encryption");
+                            + " stolen disk reveals the object. See docs/reference/s3.md#encryption");
         }
         return OPEN_KEY;
     }

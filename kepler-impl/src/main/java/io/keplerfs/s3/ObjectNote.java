@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * Names the pairs of the {@link Notes} in which S3 keeps what it knows about an object or a multipart upload. A file of the native
- * API has none of them. See docs/formats.md.
+ * API has none of them. See docs/internals/formats.md.
  */
 enum ObjectNote {
     OWNER("s3.owner"),

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/** Serves the S3 API of docs/s3.md for one cluster, on a port of a {@link WebServer}. */
+/** Serves the S3 API of docs/reference/s3.md for one cluster, on a port of a {@link WebServer}. */
 public final class S3Gateway implements WebService {
     private final S3Context context;
     private final LifecycleRounds lifecycle;

@@ -1,5 +1,5 @@
 /**
- * Serves the S3 API of docs/s3.md for any {@link io.keplerfs.KeplerCluster}.
+ * Serves the S3 API of docs/reference/s3.md for any {@link io.keplerfs.KeplerCluster}.
  *
  * <pre>
  * request:   S3Gateway → S3Exchange → S3Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)

@@ -1,5 +1,5 @@
 /**
- * Runs a node or a remote client in a Spring Boot 3.5 or 4.x application. See docs/spring.md.
+ * Runs a node or a remote client in a Spring Boot 3.5 or 4.x application. See docs/java/spring.md.
  *
  * <ul>
  *   <li>For applications: {@link KeplerTemplate}, {@link KeplerResource} and {@link KeplerOptionsCustomizer}.

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * Encodes gossip messages to bytes and decodes them. {@link Seal} wraps the bytes in an envelope. The types of the values are
- * those of {@link WireWriter}, and docs/formats.md shows an example of each message.
+ * those of {@link WireWriter}, and docs/internals/formats.md shows an example of each message.
  *
  * <pre>
  * message     u8 type, member sender (ALIVE or LEFT), then by type:

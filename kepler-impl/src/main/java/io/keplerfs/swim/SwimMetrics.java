@@ -7,7 +7,7 @@ import io.keplerfs.values.Measure;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists the metrics of the membership for {@code /metrics}. docs/metrics.md explains them. */
+/** Lists the metrics of the membership for {@code /metrics}. docs/reference/metrics.md explains them. */
 final class SwimMetrics {
     private SwimMetrics() {}
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *       are left to {@link ClusterMerge}.
  * </ul>
  *
- * <p>See docs/protocol.md#founding-a-cluster.
+ * <p>See docs/internals/protocol.md#founding-a-cluster.
  */
 public final class ClusterFounding {
     /**

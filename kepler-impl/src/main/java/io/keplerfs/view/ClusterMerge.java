@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * of the larger one. That view must have a higher epoch, and the larger cluster must have agreed on it since both have met.
  * So it still has a majority. Each cluster raises its own epoch above that of the other one until this is true. Epochs only
  * rise, so clusters never join each other in a circle, even if they disagree about their sizes. See
- * docs/protocol.md#merging-clusters.
+ * docs/internals/protocol.md#merging-clusters.
  */
 public final class ClusterMerge {
     private static final Duration AGREE_TIMEOUT = Duration.ofSeconds(10);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * The current view, the view that ownership moves to (if any), and the members that are ready for it. Immutable. Nodes
- * combine what they know with {@link #merge}. See docs/protocol.md#stages.
+ * combine what they know with {@link #merge}. See docs/internals/protocol.md#stages.
  *
  * <pre>
  * view current | bool moving | [ view next ] | list of uuid synced, ascending
@@ -42,7 +42,7 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
     /**
      * Starts a new history, because the majority that would have to agree is lost for good. Ownership moves from a
      * bridge of the survivors to a view of the same survivors. In the bridge all survivors must agree, and each new
-     * owner merges from all of them. See docs/protocol.md#forced-views.
+     * owner merges from all of them. See docs/internals/protocol.md#forced-views.
      */
     Ownership forced(List<ViewMember> survivors) {
         View bridge = newest().bridge(newest().epoch() + FORCED_JUMP, survivors);
@@ -61,7 +61,7 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
 
     /**
      * Whether this cluster has agreed to join another one. The next view is then a view of that cluster, with a higher
-     * epoch. See docs/protocol.md#merging-clusters.
+     * epoch. See docs/internals/protocol.md#merging-clusters.
      */
     boolean hasEnded() {
         return next.filter(view -> !view.clusterId().equals(current.clusterId()))

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * versions before it leaves.
  *
  * <p>This node takes an accepted value even if it has promised a newer ballot. Otherwise acknowledged writes would be
- * lost. See docs/protocol.md#moving-registers.
+ * lost. See docs/internals/protocol.md#moving-registers.
  *
  * <pre>
  * pull:    u8 kind | long stage | bool has cursor | [ register cursor ]

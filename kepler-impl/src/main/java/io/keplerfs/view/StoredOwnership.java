@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node that becomes an owner again may have registers of the earlier ownership. In the meantime a file may have been
  * deleted and its tombstone removed, and the old row would bring the file back. So the node sets such registers aside, page
- * by page, and enters the stage with the last page. See docs/protocol.md#members-that-return.
+ * by page, and enters the stage with the last page. See docs/internals/protocol.md#members-that-return.
  *
  * <ul>
  *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From

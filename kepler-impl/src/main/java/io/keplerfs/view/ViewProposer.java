@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any member can propose and there is no leader, because the register decides each epoch once. To keep members from
  * proposing at the same moment, a member waits longer if more live members have a lower id. Requests of an operator do
- * not wait. See docs/protocol.md#views.
+ * not wait. See docs/internals/protocol.md#views.
  */
 public final class ViewProposer {
     /**

@@ -14,7 +14,7 @@
  *
  * <p>A <b>stage</b> numbers what an owner may take part in: {@code 2e} while view {@code e} is settled, {@code 2e + 1}
  * while ownership moves from view {@code e} to {@code e + 1}. The stage of an owner only rises, durably, and the owner
- * refuses register messages of earlier stages. See docs/protocol.md#stages.
+ * refuses register messages of earlier stages. See docs/internals/protocol.md#stages.
  */
 @NullMarked
 package io.keplerfs.view;

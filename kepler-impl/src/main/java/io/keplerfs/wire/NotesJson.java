@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Converts the notes of versions and the settings of buckets to and from the JSON of docs/http.md, for gateway and client. Readers
+ * Converts the notes of versions and the settings of buckets to and from the JSON of docs/reference/http.md, for gateway and client. Readers
  * throw IllegalArgumentException for a value of the wrong type, and ignore unknown fields.
  */
 public final class NotesJson {

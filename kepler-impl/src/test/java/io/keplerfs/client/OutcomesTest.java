@@ -166,6 +166,6 @@ class OutcomesTest {
 
         assertThatThrownBy(() -> gateways.reports().listPage(ListOptions.prefix("")))
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("not what docs/http.md says");
+                .hasMessageContaining("not what docs/reference/http.md says");
     }
 }

@@ -44,9 +44,10 @@ class DocumentedNamesTest {
 
     @TestFactory
     Stream<DynamicTest> everyNamedTypeAndMethodExists() throws IOException {
-        try (Stream<Path> documents = Files.list(ROOT.resolve("docs"))) {
+        try (Stream<Path> documents = Files.walk(ROOT.resolve("docs"))) {
             return Stream.concat(documents.toList().stream(), Stream.of(ROOT.resolve("README.md")))
                     .filter(document -> document.toString().endsWith(".md"))
+                    .filter(document -> !document.toString().contains("decisions"))
                     .map(document -> DynamicTest.dynamicTest(
                             document.getFileName().toString(),
                             () -> assertThat(missingNames(Files.readString(document)))

@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the rules of docs/protocol.md that the code cites, and the planted bugs that the document names, exist. */
+/** Checks that the rules of docs/internals/protocol.md that the code cites, and the planted bugs that the document names, exist. */
 class DocumentedSectionsTest {
-    private static final Path DOCUMENT = Path.of("..", "docs", "protocol.md");
+    private static final Path DOCUMENT = Path.of("..", "docs", "internals", "protocol.md");
     private static final Path PACKAGES = Path.of("src", "main", "java", "io", "keplerfs");
     private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
-    private static final Pattern CITED = Pattern.compile("docs/protocol\\.md#([\\w-]+)");
+    private static final Pattern CITED = Pattern.compile("docs/internals/protocol\\.md#([\\w-]+)");
     private static final Pattern OWN_LINK = Pattern.compile("\\]\\(#([\\w-]+)\\)");
     private static final Pattern CONSTANT = Pattern.compile("`([A-Z]+(?:_[A-Z]{2,})+)`");
 

@@ -10,11 +10,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the steps of docs/spring.md and the project kepler-examples/spring-start the same. CI builds that project. */
+/** Keeps the steps of docs/java/spring.md and the project kepler-examples/spring-start the same. CI builds that project. */
 class SpringPageTest {
     private static final Path PROJECT = Path.of("../kepler-examples/spring-start");
 
-    private final String page = Files.readString(Path.of("../docs/spring.md"));
+    private final String page = Files.readString(Path.of("../docs/java/spring.md"));
 
     SpringPageTest() throws IOException {}
 

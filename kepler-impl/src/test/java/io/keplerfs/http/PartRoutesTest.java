@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Calls uploads in parts and copies as docs/http.md describes them. */
+/** Calls uploads in parts and copies as docs/reference/http.md describes them. */
 class PartRoutesTest {
 
     private static Answer post(RealGateways cluster, String path, Credentials key, String body) throws IOException {

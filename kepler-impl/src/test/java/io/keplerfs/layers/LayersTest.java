@@ -24,7 +24,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Checks the layers of docs/architecture.md: which package may use which, and what no package below {@code node} may use. */
+/** Checks the layers of docs/internals/architecture.md: which package may use which, and what no package below {@code node} may use. */
 class LayersTest {
     private static final JavaClasses MAIN = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

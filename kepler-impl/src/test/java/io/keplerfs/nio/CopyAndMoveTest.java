@@ -156,7 +156,7 @@ class CopyAndMoveTest {
         assertThat(FILES.keys()).containsExactly("a/x", "b");
     }
 
-    /** The JDK deletes the target before this file system hears of the copy. docs/nio.md warns of it. */
+    /** The JDK deletes the target before this file system hears of the copy. docs/java/nio.md warns of it. */
     @Test
     void aFailedMoveFromADiskKeepsTheSourceButLosesTheTarget(@TempDir Path disk) throws IOException {
         FILES.put("b");

@@ -90,7 +90,7 @@ class SameOutcomeTest {
         }
     }
 
-    /** docs/nio.md has the same list. */
+    /** docs/java/nio.md has the same list. */
     @ParameterizedTest
     @MethodSource("differences")
     void aBucketDiffersOnPurpose(Difference difference) throws IOException {

@@ -181,7 +181,7 @@ class WritingTest {
         assertThat(FILES.get("old")).isEqualTo("old");
     }
 
-    /** This is not wanted, but a channel cannot tell this close from any other. docs/nio.md warns of it. */
+    /** This is not wanted, but a channel cannot tell this close from any other. docs/java/nio.md warns of it. */
     @Test
     void anExceptionOfTheCallerStoresWhatWasWritten() throws IOException {
         assertThatThrownBy(() -> {

@@ -78,7 +78,7 @@ class EncryptionKeysTest {
                 .hasMessageContaining("HTTPS");
     }
 
-    /** The values were computed with OpenSSL by docs/formats.md. If this test fails, stored objects are lost. */
+    /** The values were computed with OpenSSL by docs/internals/formats.md. If this test fails, stored objects are lost. */
     @Test
     void theStoredFormatStaysReadable() throws IOException {
         Notes notes = Notes.NONE

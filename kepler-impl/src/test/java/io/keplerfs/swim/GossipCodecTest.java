@@ -73,7 +73,7 @@ class GossipCodecTest {
         }
     }
 
-    /** The bytes of docs/formats.md. A change of the format must change both, and the version in {@link Seal}. */
+    /** The bytes of docs/internals/formats.md. A change of the format must change both, and the version in {@link Seal}. */
     @Test
     void theBytesAreThoseOfTheDocument() {
         MemberInfo sender = new MemberInfo(

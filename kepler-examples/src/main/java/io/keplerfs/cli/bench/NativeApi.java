@@ -3,7 +3,7 @@ package io.keplerfs.cli.bench;
 import io.keplerfs.Consistency;
 import io.keplerfs.Credentials;
 
-/** The requests of docs/http.md. */
+/** The requests of docs/reference/http.md. */
 final class NativeApi implements HttpApi {
     private final String bucket;
     private final String authorization;

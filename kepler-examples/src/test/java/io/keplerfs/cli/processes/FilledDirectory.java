@@ -102,7 +102,7 @@ final class FilledDirectory {
                 .join();
     }
 
-    /** The shard is that of docs/formats.md. */
+    /** The shard is that of docs/internals/formats.md. */
     private static RegisterKey register(int number) {
         CRC32C crc = new CRC32C();
         crc.update(key(number).getBytes(StandardCharsets.UTF_8));

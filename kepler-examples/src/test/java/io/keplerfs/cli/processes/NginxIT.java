@@ -144,7 +144,7 @@ class NginxIT {
                 "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout files.key -out files.crt".split(" ")));
         assertThat(new ProcessBuilder(openssl).directory(home.toFile()).start().waitFor())
                 .isZero();
-        startNginx(Files.readString(Path.of("../docs/security.md"))
+        startNginx(Files.readString(Path.of("../docs/operating/security.md"))
                 .split("```nginx")[1]
                 .split("```")[0]
                 .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())

@@ -15,7 +15,7 @@ import org.springframework.util.FileSystemUtils;
 class KubernetesIT {
     private static final Path MANIFESTS = Path.of("..", "src", "main", "kubernetes");
 
-    /** The promise of docs/deploying.md. */
+    /** The promise of docs/operating/deploying.md. */
     private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
     @BeforeAll
