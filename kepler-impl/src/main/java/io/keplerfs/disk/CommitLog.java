@@ -38,6 +38,7 @@ final class CommitLog implements Closeable {
     private final Disk disk;
     private final SpareFile spare;
     private final FailureLatch failure;
+    private final int schemaVersion;
 
     /** 32 MiB, or less on a small disk. The reserve of a full disk has room for the values of one segment. */
     private final long segmentBytes;
@@ -55,11 +56,12 @@ final class CommitLog implements Closeable {
     private final AtomicLong appendedBytes = new AtomicLong();
 
     /** Continues the log behind its last whole group, which ends at this position. */
-    CommitLog(Path root, Disk disk, FailureLatch failure, long end) throws IOException {
+    CommitLog(Path root, Disk disk, FailureLatch failure, int schemaVersion, long end) throws IOException {
         this.directory = root.resolve(DIRECTORY);
         this.disk = disk;
         this.spare = SpareFile.forWriter(root, disk);
         this.failure = failure;
+        this.schemaVersion = schemaVersion;
         this.end = end;
         this.segmentBytes = Store.Usage.reserveBytes(disk.totalBytes(root)) / 2;
         for (Path file : LogFile.segments(directory)) {
@@ -143,8 +145,8 @@ final class CommitLog implements Closeable {
 
     /** Writes the group. If that fails, the log is as before, or the store has failed. */
     void append(LogBatch batch) throws IOException {
-        long groupEnd = batch.add(new LogEntry.Commit(end, Schema.version(), sizes.size()))
-                .end();
+        long groupEnd =
+                batch.add(new LogEntry.Commit(end, schemaVersion, sizes.size())).end();
         write(batch.bytes());
         end = groupEnd;
         appendedBytes.addAndGet(batch.size());

@@ -31,14 +31,21 @@ interface Disk {
     /** Makes all creations, renames and removals in the directory durable. */
     void forceDirectory(Path directory) throws IOException;
 
-    /** Commits the open SQLite transaction. The next checkpoint makes it durable. */
-    void commit(SqlConnection metadata) throws SQLException;
+    /** Runs the step that commits the open SQLite transaction. The next checkpoint makes it durable. */
+    default void commit(SqlStep step) throws SQLException {
+        step.run();
+    }
 
     /** Bytes that an unprivileged process may still write on the file system of the path. */
     long freeBytes(Path path);
 
     /** Size of the file system of the path, in bytes. */
     long totalBytes(Path path);
+
+    /** One statement for SQLite. */
+    interface SqlStep {
+        void run() throws SQLException;
+    }
 
     /** A file being written. */
     interface Output extends Closeable {

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.sql.SQLException;
 import java.time.Duration;
 
 /** Uses the real file system. */
@@ -80,11 +79,6 @@ final class FileDisk implements Disk {
                 channel.force(true);
             }
         }
-    }
-
-    @Override
-    public void commit(SqlConnection metadata) throws SQLException {
-        metadata.run("COMMIT");
     }
 
     @Override

@@ -141,7 +141,7 @@ final class MetadataDatabase {
         long end = position == 0
                 ? CommitLog.create(root, disk, options.randomIds().get())
                 : WriteConnection.replay(root, position, tables);
-        CommitLog commitLog = new CommitLog(root, disk, failure, end);
+        CommitLog commitLog = new CommitLog(root, disk, failure, Schema.version(), end);
         opened.push(commitLog);
         // Also for the names of meta.db and its log. SQLite keeps both until the last connection closes.
         disk.forceDirectory(root);

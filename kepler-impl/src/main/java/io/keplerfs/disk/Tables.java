@@ -28,7 +28,7 @@ record Tables(
         } catch (MetadataException failed) {
             throw failed.sqlCause();
         }
-        disk.commit(sql);
+        disk.commit(() -> sql.run("COMMIT"));
         registers.recent().clear();
     }
 

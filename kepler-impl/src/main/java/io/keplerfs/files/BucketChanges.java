@@ -156,8 +156,7 @@ final class BucketChanges {
         BucketRecord theirs = BucketRecord.fromBytes(former.payload());
         ChangeFunction merge = current -> {
             Optional<BucketRecord> own = BucketRecord.of(current);
-            BucketRecord merged = own.map(
-                            record -> record.mergedWith(theirs, FormerClusterFiles.isLater(former, current)))
+            BucketRecord merged = own.map(record -> record.mergedWith(theirs, former.isLaterThan(current)))
                     .orElse(theirs);
             return own.equals(Optional.of(merged))
                     ? new Keep()

@@ -30,11 +30,16 @@ import java.util.zip.CRC32C;
 record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
     /** Reserved bucket with one register per bucket. It has one shard. */
     static final String BUCKETS = "$buckets";
+    /** Reserved bucket with one register per access key. It has one shard. */
+    static final String KEYS = "$keys";
     /** Spreads the manifests of a bucket over up to 16 sets of owners. A listing asks each of them. */
     static final int DEFAULT_SHARDS = 16;
 
     /** Stands for a bucket that has no record, because it was deleted or holds conflicts or uploads in parts. */
     static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS, BucketSettings.DEFAULTS);
+
+    /** The memory that a pair of texts takes in a map, besides its characters. */
+    private static final int BYTES_PER_PAIR = 100;
 
     private static final int BRIEF_WEIGHT = 2 << 10;
     private static final int FORMAT = 2;
@@ -105,9 +110,7 @@ record BucketRecord(long createdMillis, int shards, BucketSettings settings) {
     }
 
     private static int weight(Map.Entry<String, String> note) {
-        return ListingPageBuilder.BYTES_PER_PAIR
-                + note.getKey().length()
-                + note.getValue().length();
+        return BYTES_PER_PAIR + note.getKey().length() + note.getValue().length();
     }
 
     /** This record with only its shortest notes. A node can hold that much of every bucket. */

@@ -38,7 +38,7 @@ record CurrentVersionReader(
      * node that has missed the change may still show it.
      */
     CompletableFuture<?> requireKept(RegisterKey key, VersionId version, Duration timeout) {
-        return node.read(tables -> FastWrites.find(tables, key, version).isPresent())
+        return node.read(tables -> pendingWrite(tables, key, version).isPresent())
                 .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
                 .thenCompose(current -> find(key, current, Optional.of(version)))
                 .thenCompose(kept -> kept.isPresent()
@@ -63,6 +63,12 @@ record CurrentVersionReader(
     /** The newest version that this node has, as an owner or as a pending write. */
     CompletableFuture<RegisterValue> local(RegisterKey key) {
         return node.read(tables -> localValue(tables, key));
+    }
+
+    static Optional<PendingWriteRow> pendingWrite(Store.Snapshot tables, RegisterKey key, VersionId version) {
+        return tables.pendingWrites(key).stream()
+                .filter(row -> row.id().equals(version))
+                .findFirst();
     }
 
     static RegisterValue localValue(Store.Snapshot tables, RegisterKey key) {

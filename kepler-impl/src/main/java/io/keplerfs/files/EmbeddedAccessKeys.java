@@ -37,8 +37,6 @@ import org.slf4j.LoggerFactory;
 /** Stores each access key in a register, which is replicated and repaired like those of buckets. Thread-safe. */
 record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Signer links, AsyncCalls calls)
         implements AccessKeys, Waiting.Direct<AccessKeys> {
-    /** Reserved bucket with one register per key. It has one shard. */
-    static final String KEYS = "$keys";
 
     /** Every node keeps all keys in memory. Creations at the same moment can exceed this by a few. */
     private static final int MAX_KEYS = 10_000;
@@ -116,7 +114,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     /** Reads all keys with their secrets. A key that this version cannot read is left out, so that the others still work. */
     CompletableFuture<List<StoredKey>> stored(Duration timeout) {
-        return node.listAll(KEYS, entry -> entry, timeout).thenApply(entries -> {
+        return node.listAll(BucketRecord.KEYS, entry -> entry, timeout).thenApply(entries -> {
             List<StoredKey> keys = new ArrayList<>();
             for (ListResult.Entry entry : entries) {
                 try {
@@ -188,7 +186,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     }
 
     private static RegisterKey registerOf(String id) {
-        return new RegisterKey(KEYS, 0, id);
+        return new RegisterKey(BucketRecord.KEYS, 0, id);
     }
 
     private static CompletableFuture<AccessKey> keyOf(String id, RegisterValue value) {

@@ -33,7 +33,7 @@ record FastWriteAncestors(NodeContext node, SeenVersions seen) {
         if (!shown.isNone()) {
             versions.add(shown.asPastWrite());
         }
-        if (FastWrites.find(tables, key, shown.id()).isPresent()) {
+        if (CurrentVersionReader.pendingWrite(tables, key, shown.id()).isPresent()) {
             versions.addAll(shown.ancestors());
         }
         seen.of(key).ifPresent(versions::add);

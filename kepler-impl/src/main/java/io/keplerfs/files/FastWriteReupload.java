@@ -90,7 +90,7 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
     }
 
     private Optional<PendingWriteRow> replace(Store.Transaction tables, PendingWriteRow row) {
-        if (FastWrites.find(tables, row.key(), row.id()).isEmpty()) {
+        if (CurrentVersionReader.pendingWrite(tables, row.key(), row.id()).isEmpty()) {
             // A write through this node has overwritten it. It must not come back.
             return Optional.empty();
         }

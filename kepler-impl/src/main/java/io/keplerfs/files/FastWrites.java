@@ -194,12 +194,6 @@ final class FastWrites {
         });
     }
 
-    static Optional<PendingWriteRow> find(Store.Snapshot tables, RegisterKey key, VersionId version) {
-        return tables.pendingWrites(key).stream()
-                .filter(row -> row.id().equals(version))
-                .findFirst();
-    }
-
     /** Makes a value a pending write, and queues its delivery. */
     void add(Store.Transaction tables, PendingWriteRow pending) {
         keysWithPending.add(pending.key());
@@ -264,7 +258,8 @@ final class FastWrites {
         RegisterKey key = id.register();
         VersionId version = id.version();
         return node.store()
-                .read(tables -> find(tables, key, version).map(pending -> Attempt.of(node, tables, pending, task)))
+                .read(tables -> CurrentVersionReader.pendingWrite(tables, key, version)
+                        .map(pending -> Attempt.of(node, tables, pending, task)))
                 .thenCompose(Futures.ifPresent(attempt -> histories
                         .lookUp(key)
                         .thenCompose(known ->
@@ -412,7 +407,7 @@ final class FastWrites {
             return completedFuture(null);
         }
         return node.store()
-                .read(tables -> find(tables, pending.key(), pending.id()))
+                .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id()))
                 .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), attempt.value(), winner.id())));
     }
 

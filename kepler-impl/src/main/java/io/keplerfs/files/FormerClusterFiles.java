@@ -174,7 +174,7 @@ final class FormerClusterFiles {
 
     /** Copies a conflict or the like, unless this cluster has or had the same record. */
     private CompletableFuture<?> copyRecord(RegisterKey key, RegisterValue value, long beganMillis) {
-        if (key.bucket().equals(EmbeddedAccessKeys.KEYS) && !value.isNone()) {
+        if (key.bucket().equals(BucketRecord.KEYS) && !value.isNone()) {
             return copyAccessKey(key, value, FastWriteAgeCheck.mayHideDelete(node, beganMillis));
         }
         if (key.bucket().equals(BucketRecord.BUCKETS) && !value.absent()) {
@@ -191,17 +191,10 @@ final class FormerClusterFiles {
      * which has its time.
      */
     private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
-        ChangeFunction change = current -> (current.isNone() ? !mayHideRemoval : isLater(value, current))
+        ChangeFunction change = current -> (current.isNone() ? !mayHideRemoval : value.isLaterThan(current))
                 ? new ChangeFunction.Write(value.payload(), value.absent(), 0, value.ancestors())
                 : new ChangeFunction.Keep();
         return committer.repeat(key, value.id(), change, TIMEOUT);
-    }
-
-    static boolean isLater(RegisterValue one, RegisterValue other) {
-        return !other.descendsFrom(one.id())
-                && (one.descendsFrom(other.id())
-                        || one.id().notBeforeMillis().orElse(0)
-                                > other.id().notBeforeMillis().orElse(0));
     }
 
     private static boolean isRecord(RegisterKey key) {

@@ -21,9 +21,6 @@ final class ListingPageBuilder {
     /** A page ends early at so many characters of keys and metadata. A thousand files could otherwise be 30 MB of JSON. */
     static final int FULL_WEIGHT = 256 << 10;
 
-    /** The memory that a pair of texts takes in a map, besides its characters. */
-    static final int BYTES_PER_PAIR = 100;
-
     /** What an entry of metadata weighs besides its characters. */
     private static final int ENTRY_WEIGHT = 16;
 

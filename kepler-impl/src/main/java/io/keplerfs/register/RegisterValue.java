@@ -122,6 +122,14 @@ public record RegisterValue(
         return ancestors.stream().anyMatch(ancestor -> ancestor.id().equals(write));
     }
 
+    /** Compares values of two clusters, whose ballots tell no order. The ancestors decide, or else the times in the ids. */
+    public boolean isLaterThan(RegisterValue other) {
+        return !other.descendsFrom(id)
+                && (descendsFrom(other.id)
+                        || id.notBeforeMillis().orElse(0)
+                                > other.id.notBeforeMillis().orElse(0));
+    }
+
     /**
      * Whether the ancestors go back beyond this time without a gap. Then this value was built on every write that has
      * happened since, and names it. An unconditional write begins a new line, so nothing older is named after it.

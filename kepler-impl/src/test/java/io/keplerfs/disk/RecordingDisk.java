@@ -201,13 +201,13 @@ final class RecordingDisk implements Disk {
     }
 
     @Override
-    public void commit(SqlConnection metadata) throws SQLException {
+    public void commit(SqlStep step) throws SQLException {
         beforeEachStep.accept("sqlite");
         SQLException failure = failingCommit;
         if (failure != null) {
             throw failure;
         }
-        real.commit(metadata);
+        real.commit(step);
     }
 
     @Override
