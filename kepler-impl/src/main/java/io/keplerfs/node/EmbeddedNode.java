@@ -45,7 +45,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     private final NodeParts parts;
     private final ClusterKeys keys;
-    private final StatusService status;
+    private final HealthService health;
     private final RolloutGate rollout;
     private final NodeMeters meters;
     private final Backups backups;
@@ -71,7 +71,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.s3Port = s3Port;
         this.parts = parts;
         this.keys = keys;
-        this.status = parts.status();
+        this.health = parts.health();
         this.rollout = rollout;
         this.meters = meters;
         this.backups = backups;
@@ -134,7 +134,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public void announceStop() {
-        status.announceStop();
+        health.announceStop();
     }
 
     @Override
@@ -154,7 +154,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private CompletableFuture<NodeHealth> healthAsync(boolean withRedundant) {
         return closed.get()
                 ? CompletableFuture.completedFuture(new NodeHealth(false, false, 0, false, "the node is closed"))
-                : status.health(withRedundant);
+                : health.health(withRedundant);
     }
 
     @Override
@@ -180,7 +180,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public boolean awaitRedundant(int members, Duration timeout) throws InterruptedException {
-        return await(() -> status.owners() >= members && health(true).redundant(), timeout);
+        return await(() -> health.owners() >= members && health(true).redundant(), timeout);
     }
 
     private boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException {

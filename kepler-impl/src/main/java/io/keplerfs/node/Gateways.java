@@ -84,7 +84,7 @@ final class Gateways {
         GatewayAccess access = gateway.access();
         int http = options.httpPort() == KeplerOptions.NO_HTTP
                 ? 0
-                : new HttpGateway(server, gateway, cluster, parts.status(), monitor, measures)
+                : new HttpGateway(server, gateway, cluster, parts.health(), monitor, measures)
                         .listen(options.httpPort());
         int s3 = options.s3().isOn()
                 ? new S3Gateway(

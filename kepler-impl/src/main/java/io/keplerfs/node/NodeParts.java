@@ -34,6 +34,7 @@ import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkServer;
 import io.keplerfs.replication.ChunkWriter;
+import io.keplerfs.replication.DiskUsageRpc;
 import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -69,7 +70,7 @@ public final class NodeParts {
     private final Views views;
     private final Members members;
     private final ReplicationQueue queue;
-    private final StatusService status;
+    private final HealthService health;
     private final RepairControlServer repairServer;
     private final EmbeddedCluster cluster;
     private final ViewProposer proposer;
@@ -179,18 +180,10 @@ public final class NodeParts {
         copyReporter = new CopyReporter(repair, antiEntropy);
         ViewAdmin viewAdmin = new ViewAdmin(loop, rpc, views, proposer, membership::members, policy.views());
         Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
-        status = new StatusService(
-                rpc,
-                store,
-                disk,
-                environment.clock(),
-                views,
-                membership,
-                members,
-                queue,
-                redundancy,
-                listeners,
-                founding);
+        new DiskUsageRpc(rpc).serve(store);
+        ClusterContact contact = new ClusterContact(rpc, membership, members, founding::find);
+        health = new HealthService(rpc, store, disk, environment.clock(), views, redundancy, contact);
+        StatusService status = new StatusService(rpc, views, membership, members, queue, listeners, health);
         NodeContext node = new NodeContext(
                 loop,
                 rpc,
@@ -329,8 +322,8 @@ public final class NodeParts {
         return proposer;
     }
 
-    StatusService status() {
-        return status;
+    HealthService health() {
+        return health;
     }
 
     /** Reads the other members that earlier runs knew. */

@@ -231,7 +231,7 @@ final class NodeStartup {
                 gossipPort,
                 transferPort);
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
-        RolloutGate rollout = new RolloutGate(parts.status()::unfinishedWork, isMember, System::nanoTime);
+        RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
         KeplerNode node = new EmbeddedNode(
                 store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));

@@ -1,0 +1,129 @@
+package io.keplerfs.node;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Sets;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.http.HealthCheck;
+import io.keplerfs.register.HybridClock;
+import io.keplerfs.repair.RedundancyCheck;
+import io.keplerfs.replication.DiskUsageRpc;
+import io.keplerfs.rpc.Rpc;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.view.Ownership;
+import io.keplerfs.view.View;
+import io.keplerfs.view.Views;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Reports the health of this node. Thread-safe. */
+record HealthService(
+        Rpc rpc,
+        Store store,
+        DiskWatch disk,
+        HybridClock clock,
+        Views views,
+        RedundancyCheck redundancy,
+        ClusterContact contact)
+        implements HealthCheck {
+    private enum Condition {
+        FAILED,
+        UNREADY,
+        READY;
+
+        static Condition readyIf(boolean serves) {
+            return serves ? READY : UNREADY;
+        }
+
+        NodeHealth because(String reason) {
+            return because(reason, 0);
+        }
+
+        NodeHealth because(String reason, double writableShare) {
+            return new NodeHealth(this != FAILED, this == READY, writableShare, /* redundant= */ false, reason);
+        }
+    }
+
+    /** Number of nodes that own data in the newest view. */
+    int owners() {
+        return views.ownership().map(known -> known.newest().owners().size()).orElse(0);
+    }
+
+    /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. Waits for them. */
+    Optional<String> unfinishedWork() {
+        NodeHealth own = health(false).join();
+        return own.ready() ? redundancy.unfinishedWork().join() : Optional.of(own.reason());
+    }
+
+    /** Makes this node not ready, although it goes on serving. */
+    void announceStop() {
+        redundancy.announceStop();
+    }
+
+    @Override
+    public CompletableFuture<NodeHealth> liveness() {
+        return completedFuture(store.failed()
+                .map(cause ->
+                        Condition.FAILED.because("the disk failed: " + cause + ". Repair it and restart the node"))
+                .orElseGet(() -> Condition.UNREADY.because("the node runs, and its disk has not failed")));
+    }
+
+    /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
+    @Override
+    public CompletableFuture<NodeHealth> health(boolean withRedundant) {
+        if (store.failed().isPresent()) {
+            return liveness();
+        }
+        if (disk.isDown()) {
+            return completedFuture(Condition.UNREADY.because("the disk has not answered for "
+                    + DiskWatch.LIMIT.toSeconds() + " s or more. The node goes on when it does"));
+        }
+        Optional<Ownership> known = views.ownership();
+        if (known.isEmpty() || !known.get().newest().has(rpc.self())) {
+            return contact.reasonToBeOutside(known).thenApply(Condition.UNREADY::because);
+        }
+        Set<NodeId> answering =
+                known.get().allMembers().stream().filter(contact::answers).collect(Collectors.toSet());
+        CompletableFuture<NodeHealth> health =
+                new DiskUsageRpc(rpc).full(answering).thenApply(full -> asMember(known.get(), answering, full));
+        return withRedundant ? health.thenCombine(redundancy.obstacle(), HealthService::withRedundancy) : health;
+    }
+
+    private NodeHealth asMember(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {
+        double writableShare = ownership.writableShare(Sets.difference(answering, full));
+        if (redundancy.isStopping()) {
+            return Condition.UNREADY.because("this node is stopping", writableShare);
+        }
+        boolean serves = ownership.writableShare(answering) > 0;
+        String reason = reason(ownership.newest(), answering, full);
+        if (clock.isFailing()) {
+            // Without ballots this node writes nothing. So the others should get the requests while they can write.
+            return Condition.readyIf(serves && writableShare == 0)
+                    .because("this node cannot write to its disk. Make room on it; " + reason);
+        }
+        return Condition.readyIf(serves).because(reason, writableShare);
+    }
+
+    private static NodeHealth withRedundancy(NodeHealth own, Optional<String> obstacle) {
+        String reason = own.ready() ? obstacle.orElse("all members answer and have all their copies") : own.reason();
+        return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
+    }
+
+    private static String reason(View view, Set<NodeId> answering, Set<NodeId> full) {
+        List<String> reasons = new ArrayList<>();
+        String silent = ClusterContact.labels(view, member -> !answering.contains(member.id()));
+        if (!silent.isEmpty()) {
+            reasons.add("no answer from " + silent);
+        }
+        if (!full.isEmpty()) {
+            reasons.add(
+                    "no room for new files on " + ClusterContact.labels(view, member -> full.contains(member.id())));
+        }
+        return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);
+    }
+}
