@@ -50,7 +50,7 @@ public final class CopyReporter {
     }
 
     private CompletableFuture<Sums> sums() {
-        if (Backlog.copies(node.queue().backlog()) == 0) {
+        if (Backlog.copies(node.queue().counts().backlog()) == 0) {
             return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE));
         }
         Loop loop = node.loop();
@@ -64,7 +64,7 @@ public final class CopyReporter {
     }
 
     private CompletableFuture<NodeReport.Queued> queued(String kind) {
-        long doneBytes = node.queue().bytesDoneInRound(kind);
+        long doneBytes = node.queue().counts().bytesDoneInRound(kind);
         return node.store().read(tables -> NodeReport.Queued.of(tables.backlogOf(kind), doneBytes));
     }
 }

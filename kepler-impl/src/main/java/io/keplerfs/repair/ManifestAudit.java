@@ -69,7 +69,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     @Override
     CompletableFuture<Duration> step(Round round) {
         View view = node.settledView().orElse(null);
-        if (view == null || node.queue().waiting() > LONG_QUEUE) {
+        if (view == null || node.queue().counts().waiting() > LONG_QUEUE) {
             return CompletableFuture.completedFuture(WAIT);
         }
         RegisterKey cursor = round.cursor;

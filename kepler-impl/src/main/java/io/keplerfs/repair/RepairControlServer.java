@@ -102,7 +102,7 @@ public final class RepairControlServer {
 
     private RepairStatus status() {
         Optional<View> view = node.views().ownership().map(Ownership::current);
-        List<Backlog> backlog = node.queue().backlog();
+        List<Backlog> backlog = node.queue().counts().backlog();
         // A silent member may be the one whose copies wait to be moved.
         boolean allAnswer = view.stream().flatMap(now -> now.ids().stream()).allMatch(node.rpc()::reachable);
         long queuedShort = Backlog.shortChunks(backlog) + (allAnswer ? 0 : moving(backlog));

@@ -46,17 +46,17 @@ public final class ReplicationQueueControl implements PausableJob {
     }
 
     private void measure() {
-        boolean hasCopies = Backlog.copies(queue.backlog()) > 0;
+        boolean hasCopies = Backlog.copies(queue.counts().backlog()) > 0;
         if (hasCopies && !inRound) {
             inRound = true;
-            copiesBefore = queue.copiesDone();
-            bytesBefore = queue.bytesDone();
+            copiesBefore = queue.counts().copiesDone();
+            bytesBefore = queue.counts().bytesDone();
         } else if (!hasCopies && inRound) {
             inRound = false;
             lastFinished = Instant.ofEpochMilli(loop.wallMillis());
         }
         if (inRound && !queue.copiesPaused()) {
-            samples.add(new Sample(loop.nanoTime(), queue.bytesDone()));
+            samples.add(new Sample(loop.nanoTime(), queue.counts().bytesDone()));
             samples.removeIf(sample -> loop.nanoTime() - sample.nanos > RATE_WINDOW.toNanos());
         } else {
             samples.clear();
@@ -65,9 +65,9 @@ public final class ReplicationQueueControl implements PausableJob {
 
     @Override
     public JobProgress progress() {
-        List<Backlog> backlog = queue.backlog();
-        long done = inRound ? queue.copiesDone() - copiesBefore : 0;
-        long doneBytes = inRound ? queue.bytesDone() - bytesBefore : 0;
+        List<Backlog> backlog = queue.counts().backlog();
+        long done = inRound ? queue.counts().copiesDone() - copiesBefore : 0;
+        long doneBytes = inRound ? queue.counts().bytesDone() - bytesBefore : 0;
         long total = done + Backlog.copies(backlog);
         return new JobProgress(
                 RepairJob.QUEUE,

@@ -92,7 +92,7 @@ public final class ChunkHandoff {
      */
     public CompletableFuture<Void> hintUnlessQueueIsLong(
             ChunkRef chunk, Pin pin, Collection<NodeId> owners, Priority priority, String reason) {
-        return queue.isLong() ? completedFuture(null) : queue.add(hints(chunk, pin, owners, priority, reason));
+        return queue.counts().isLong() ? completedFuture(null) : queue.add(hints(chunk, pin, owners, priority, reason));
     }
 
     /** The tasks of {@link #hint}, for a caller that adds several at once. */

@@ -14,6 +14,8 @@
  * an owner lacks a chunk: a put, a get or a repair job finds it
  *          → ChunkHandoff.hint → ReplicationQueue → ChunkHandoff → Bandwidth → ChunkClient.put ⇒ ChunkServer.put → Store
  *          → CopyRates (for people who watch)
+ *
+ * queue    ReplicationQueue (lanes, CopyWindow) → StoredTasks (rows, backoff), AbsentTargets (expiry), QueueCounts
  * </pre>
  */
 @NullMarked

@@ -368,7 +368,7 @@ class ChunkLifeCycleTest {
                     assertThat(reference.pin().key()).isEqualTo("b");
                 });
         assertThat(cluster.get(3, "b")).isEqualTo(content);
-        assertThat(cluster.node(1).parts.queue().waiting()).isZero();
+        assertThat(cluster.node(1).parts.queue().counts().waiting()).isZero();
     }
 
     @Test
@@ -585,7 +585,7 @@ class ChunkLifeCycleTest {
             }
         }
         assertThat(cluster.get(3, "b")).isEqualTo(content);
-        assertThat(cluster.node(2).parts.queue().waiting()).isZero();
+        assertThat(cluster.node(2).parts.queue().counts().waiting()).isZero();
     }
 
     @Test

@@ -155,8 +155,8 @@ class CopyRecoveryTest {
         // Only tasks for reachable nodes count.
         network.attach(id(2), new SimProcess(world, 0));
         loop.execute(queue::start);
-        world.runUntil(queue::isLong, Duration.ofMinutes(1));
-        assertThat(queue.isLong()).isTrue();
+        world.runUntil(queue.counts()::isLong, Duration.ofMinutes(1));
+        assertThat(queue.counts().isLong()).isTrue();
 
         assertThat(recover()).isEqualTo(Outcome.QUEUED);
         assertThat(hintsForThisNode()).hasSize(1);

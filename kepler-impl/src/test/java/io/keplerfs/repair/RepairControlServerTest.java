@@ -255,7 +255,7 @@ class RepairControlServerTest {
         assertThat(members).extracting(member -> member.queue.copiesPaused()).containsExactly(false, true, false);
         members.get(1).queueCopies(4, Priority.MOVE);
         pass(Duration.ofSeconds(30));
-        assertThat(members.get(1).queue.copiesDone()).isZero();
+        assertThat(members.get(1).queue.counts().copiesDone()).isZero();
         assertThat(members.get(1).stages()).containsExactly(Stage.PAUSED);
 
         done(repair.throttleAsync(7 * MB, List.of()));
@@ -264,7 +264,7 @@ class RepairControlServerTest {
                 .extracting(RepairStatus::bandwidthBytesPerSecond)
                 .containsOnly(7 * MB);
         pass(Duration.ofSeconds(10));
-        assertThat(members.get(1).queue.copiesDone()).isEqualTo(4);
+        assertThat(members.get(1).queue.counts().copiesDone()).isEqualTo(4);
         done(repair.pauseAsync(RepairJob.QUEUE, List.of()));
         done(repair.startAsync(RepairJob.QUEUE, List.of()));
         assertThat(members).extracting(member -> member.queue.copiesPaused()).containsOnly(false);

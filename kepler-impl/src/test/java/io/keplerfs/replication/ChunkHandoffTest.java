@@ -133,7 +133,7 @@ class ChunkHandoffTest {
         begin();
         pass(Duration.ofMinutes(2));
         assertThat(pins).isEqualTo(1);
-        assertThat(queue.copiesDone()).isEqualTo(1);
+        assertThat(queue.counts().copiesDone()).isEqualTo(1);
         assertThat(store.read(Store.Snapshot::queued).join()).isZero();
     }
 

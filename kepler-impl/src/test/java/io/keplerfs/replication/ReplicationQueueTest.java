@@ -296,8 +296,8 @@ class ReplicationQueueTest {
         }
         pass(Duration.ofSeconds(1));
         assertThat(store.read(Store.Snapshot::queued).join()).isZero();
-        assertThat(queue.copiesDone()).isEqualTo(80);
-        assertThat(queue.bytesDone()).isEqualTo(80_000);
+        assertThat(queue.counts().copiesDone()).isEqualTo(80);
+        assertThat(queue.counts().bytesDone()).isEqualTo(80_000);
     }
 
     @Test
@@ -377,11 +377,11 @@ class ReplicationQueueTest {
         ReplicationQueue queue = holding(1);
         queue.pauseCopies();
         pass(Duration.ofSeconds(1));
-        assertThat(queue.waiting()).isEqualTo(ReplicationQueue.LONG_QUEUE);
-        assertThat(queue.isLong()).isFalse();
+        assertThat(queue.counts().waiting()).isEqualTo(ReplicationQueue.LONG_QUEUE);
+        assertThat(queue.counts().isLong()).isFalse();
         network.heal();
         pass(Duration.ofSeconds(1));
-        assertThat(queue.isLong()).isTrue();
+        assertThat(queue.counts().isLong()).isTrue();
     }
 
     @Test
@@ -416,7 +416,7 @@ class ReplicationQueueTest {
         }
         queue.add(tasks);
         pass(Duration.ofMinutes(1));
-        assertThat(queue.copiesDone()).isEqualTo(10);
+        assertThat(queue.counts().copiesDone()).isEqualTo(10);
     }
 
     @Test
@@ -507,11 +507,11 @@ class ReplicationQueueTest {
                 copy(queue, 2, OTHER, Priority.MOVE, 500),
                 queue.task("greet", new byte[] {99}, OTHER, 1, "test")));
         pass(Duration.ofSeconds(1));
-        assertThat(Backlog.shortChunks(queue.backlog())).isEqualTo(1);
-        assertThat(Backlog.copies(queue.backlog())).isEqualTo(2);
-        assertThat(Backlog.bytes(queue.backlog())).isEqualTo(1_500);
+        assertThat(Backlog.shortChunks(queue.counts().backlog())).isEqualTo(1);
+        assertThat(Backlog.copies(queue.counts().backlog())).isEqualTo(2);
+        assertThat(Backlog.bytes(queue.counts().backlog())).isEqualTo(1_500);
         endAll();
         pass(Duration.ofSeconds(2));
-        assertThat(queue.backlog()).isEmpty();
+        assertThat(queue.counts().backlog()).isEmpty();
     }
 }
