@@ -13,9 +13,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Compares the examples and tables of the README with the code. */
+/** Compares the examples and tables of the README and of the first steps with the code. */
 class ReadmeTest {
     private static final Path README = Path.of("..", "README.md");
+    private static final Path START = Path.of("..", "docs", "start.md");
+    private static final Path PERFORMANCE = Path.of("..", "docs", "performance.md");
     private static final Path EXAMPLE = Path.of("src/main/java/io/keplerfs/examples/EmbeddingExample.java");
     private static final int FIRST_SCREEN_LINES = 36;
 
@@ -35,19 +37,39 @@ class ReadmeTest {
     }
 
     @Test
+    void theCommandsToInstallRunAndTestComeBeforeTheSnippet() throws IOException {
+        String readme = Files.readString(README);
+
+        assertThat(readme.substring(0, readme.indexOf("```java")))
+                .containsSubsequence("-DskipTests install", "kepler.jar demo", "mvn -B verify");
+    }
+
+    @Test
+    void theFiguresAreThoseOfThePageOnPerformance() throws IOException {
+        String results = between(Files.readString(PERFORMANCE), "## Beside other stores", "```");
+        List<String> figures = Pattern.compile("(?<=\\| )[0-9,]+(?= \\|)")
+                .matcher(Files.readString(README))
+                .results()
+                .map(MatchResult::group)
+                .toList();
+
+        assertThat(figures).isNotEmpty().isSubsetOf(results.split("[ /]"));
+    }
+
+    @Test
     void theExitCodesAreTheOnesOfTheRunner() throws IOException {
         List<String> expected = Arrays.stream(ExitCode.values())
                 .map(code -> "| " + code.code() + " | " + code.meaning() + " |")
                 .toList();
 
-        assertThat(Files.readAllLines(README)).containsSubsequence(expected);
+        assertThat(Files.readAllLines(START)).containsSubsequence(expected);
     }
 
     @Test
-    void everyCommandOfTheReadmeExists() throws IOException {
-        String readme = Files.readString(README);
+    void everyCommandOfTheReadmeAndTheFirstStepsExists() throws IOException {
+        String pages = Files.readString(README) + Files.readString(START);
         List<String> commands = Pattern.compile("(?m)(?:kepler\\.jar|^kepler) ([a-z]+)")
-                .matcher(readme)
+                .matcher(pages)
                 .results()
                 .map((MatchResult match) -> match.group(1))
                 .distinct()
