@@ -95,6 +95,7 @@ class DocumentedNamesTest {
         Pattern declaration = Pattern.compile("\\b(?:class|interface|record|enum) " + type + "\\b");
         return sources.values().stream()
                 .flatMap(List::stream)
+                .filter(source -> source.contains(type))
                 .anyMatch(source -> declaration.matcher(source).find());
     }
 }
