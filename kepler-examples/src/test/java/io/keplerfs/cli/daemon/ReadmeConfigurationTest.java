@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Compares the table of settings in the README with the code. */
+/** Compares the table of settings in docs/reference/configuration.md with the code. */
 class ReadmeConfigurationTest {
     @Test
     void theReadmeNamesEverySettingWithItsDefaultAndMeaning() throws IOException {
@@ -17,7 +17,7 @@ class ReadmeConfigurationTest {
                         "| `" + variable.name() + "` | " + variable.fallback() + " | " + variable.meaning() + " |")
                 .toList();
 
-        List<String> documented = Files.readAllLines(Path.of("..", "README.md")).stream()
+        List<String> documented = Files.readAllLines(Path.of("../docs/reference/configuration.md")).stream()
                 .filter(line -> line.matches("\\| `[A-Z0-9_]+` \\|.*"))
                 .toList();
 
