@@ -37,7 +37,7 @@ public interface InMemoryNetwork {
     Store newStore();
 
     /**
-     * Makes an empty disk for {@link KeplerOptions.Builder#store}. A node that is closed and started again on it has its id and its
+     * Makes an empty disk for {@link KeplerOptions.Builder#store(Supplier)}. A node that is closed and started again on it has its id and its
      * data back. One node at a time may use it.
      */
     Supplier<Store> newDisk();

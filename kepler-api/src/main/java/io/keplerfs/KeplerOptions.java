@@ -253,17 +253,17 @@ public final class KeplerOptions {
         return values.probeTimeout == null ? values.network.probeTimeout() : values.probeTimeout;
     }
 
-    /** See {@link Builder#transport}. */
+    /** See {@link Builder#transport(Supplier)}. */
     public Optional<Supplier<? extends Transport>> transport() {
         return Optional.ofNullable(values.transport);
     }
 
-    /** See {@link Builder#membership}. */
+    /** See {@link Builder#membership(Supplier)}. */
     public Optional<Supplier<? extends Membership>> membership() {
         return Optional.ofNullable(values.membership);
     }
 
-    /** See {@link Builder#store}. */
+    /** See {@link Builder#store(Supplier)}. */
     public Optional<Supplier<? extends Store>> store() {
         return Optional.ofNullable(values.store);
     }
@@ -700,16 +700,34 @@ public final class KeplerOptions {
             return this;
         }
 
+        /** @deprecated Use {@link #transport(Supplier)}. An instance serves only one start of a node. */
+        @Deprecated
+        public Builder transport(Transport value) {
+            return transport(() -> value);
+        }
+
         /** Replaces the gossip between nodes. Each start of a node makes one membership, and closes it at the end. */
         public Builder membership(Supplier<? extends Membership> value) {
             membership = value;
             return this;
         }
 
+        /** @deprecated Use {@link #membership(Supplier)}. An instance serves only one start of a node. */
+        @Deprecated
+        public Builder membership(Membership value) {
+            return membership(() -> value);
+        }
+
         /** Replaces the disk. Each start of a node makes one store, and closes it at the end. */
         public Builder store(Supplier<? extends Store> value) {
             store = value;
             return this;
+        }
+
+        /** @deprecated Use {@link #store(Supplier)}. An instance serves only one start of a node. */
+        @Deprecated
+        public Builder store(Store value) {
+            return store(() -> value);
         }
 
         /**
