@@ -68,6 +68,12 @@ public final class ConflictsCommand extends ClientCommand {
         super(environment);
     }
 
+    /** An older name of {@code --id}, which scripts may still use. */
+    @Option(names = "--version", hidden = true)
+    void version(VersionId id) {
+        version = Optional.of(id);
+    }
+
     @Override
     void check() {
         if (action != Action.ls) {

@@ -72,6 +72,12 @@ public final class LockCommand extends ClientCommand {
         super(environment);
     }
 
+    /** An older name of {@code --name}, which scripts may still use. */
+    @Option(names = "--owner", hidden = true)
+    void owner(String holder) {
+        name = holder;
+    }
+
     @Override
     void check() {
         path.requireKey();

@@ -100,6 +100,12 @@ public final class PutCommand extends ClientCommand {
         super(environment);
     }
 
+    /** An older name of {@code --retry-of}, which scripts may still use. */
+    @Option(names = "--version-id", hidden = true)
+    void versionId(VersionId id) {
+        version = Optional.of(id);
+    }
+
     /** A local file and its key in the cluster. */
     private record Upload(String source, String key) {}
 
