@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
@@ -61,7 +62,19 @@ final class GatewayFixture implements AutoCloseable {
 
     private final Function<Path, CompletableFuture<MetadataBackup>> backups = to -> backup.apply(to);
 
+    private final KeplerCluster served;
+
     GatewayFixture(GatewayLimits limits) throws IOException {
+        this(limits, Optional.empty());
+    }
+
+    /** Serves this cluster in place of the fake one. */
+    GatewayFixture(KeplerCluster other) throws IOException {
+        this(GatewayLimits.defaults(), Optional.of(other));
+    }
+
+    private GatewayFixture(GatewayLimits limits, Optional<KeplerCluster> other) throws IOException {
+        served = other.orElse(cluster);
         cluster.buckets.put("box", bucket);
         gateway = newServer(limits);
         port = listen(gateway, 0, asked -> CompletableFuture.completedFuture(health));
@@ -70,7 +83,7 @@ final class GatewayFixture implements AutoCloseable {
     int listen(WebServer server, int wantedPort, HealthCheck check) throws IOException {
         GatewayOptions options =
                 new GatewayOptions("1.2.3", System::currentTimeMillis, Optional.of(keys), backups, access());
-        return new HttpGateway(server, options, cluster, check, monitor, () -> measures).listen(wantedPort);
+        return new HttpGateway(server, options, served, check, monitor, () -> measures).listen(wantedPort);
     }
 
     private WebServer newServer(GatewayLimits limits) {

@@ -78,7 +78,13 @@ class ReleasedRoutesTest {
     }
 
     private static Set<String> parametersOfLink(RealGateways cluster) throws IOException {
-        String version = cluster.nodes.get(0).cluster().bucket("box").find("file").orElseThrow().etag();
+        String version = cluster.nodes
+                .get(0)
+                .cluster()
+                .bucket("box")
+                .find("file")
+                .orElseThrow()
+                .etag();
         Answer made = cluster.send(
                 "POST",
                 cluster.url(0) + "/v1/links",
