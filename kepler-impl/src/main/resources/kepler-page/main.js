@@ -1,4 +1,4 @@
-// Starts the page. docs/operating/page.md has a map of the modules.
+// Starts the page. docs/internals/testing.md#the-browser-page has a map of the modules.
 import { render } from 'preact';
 import { applyEvent } from './cluster/state.js';
 import { ClusterView } from './cluster/view.js';

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /v1/cluster/events}. While anybody listens, it takes one snapshot of the cluster each second and sends
- * the same bytes to all listeners (decision 031).
+ * the same bytes to all listeners (docs/internals/decisions.md#watching-changes-nothing).
  *
  * <p>Its state is confined to one event loop. The methods that other classes call are thread-safe.
  */

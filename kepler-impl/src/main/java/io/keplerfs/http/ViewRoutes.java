@@ -49,7 +49,7 @@ final class ViewRoutes {
 
         if (!query.text("accept-data-loss").filter("true"::equals).isPresent()) {
             throw RefusedRequestException.invalid(
-                    "a forced view loses the data that only the lost nodes had. Read docs/operating/operations.md first, "
+                    "a forced view loses the data that only the lost nodes had. Read docs/operating/recovery.md first, "
                             + "then add accept-data-loss=true");
         }
         change(exchange, nodes(query.text("survivors").orElse("")), views::forceAsync);

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Holds up a rolling update until the cluster has taken in this node. It opens once and then stays open. Thread-safe.
  *
- * <p>docs/decisions/046-when-a-pod-is-ready.md has the reasons.
+ * <p>docs/operating/deploying.md#when-a-pod-is-ready has the reasons.
  */
 final class RolloutGate {
     /** How long the application is out of service at most if all nodes restart, and one of them does not come back. */

@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * Says how far a subscriber has read the change feed of a bucket. See docs/decisions/040-change-feed.md. Its text is the Base64
+ * Says how far a subscriber has read the change feed of a bucket. See docs/internals/protocol.md#change-feed. Its text is the Base64
  * for URLs of:
  *
  * <pre>

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * without a value takes the place of the damaged one. It keeps the promise, and says that any earlier write may have happened.
  * Another round brings the value back.
  *
- * <p>See docs/decisions/020-damaged-registers.md.
+ * <p>See docs/internals/protocol.md#damaged-registers.
  */
 public record DamagedRegisters(Loop loop, Store store, Registers registers) {
     private static final Duration CHECK_EVERY = Duration.ofSeconds(10);

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares this node's partitions with their owners, and knows since when they are equal. New owners, the {@link
- * GarbageCollector}, the {@link Handover} and the {@link Drain} all rely on it (decision 033). Confined to the loop.
+ * GarbageCollector}, the {@link Handover} and the {@link Drain} all rely on it (docs/internals/protocol.md#comparing-owners).
+ * Confined to the loop.
  *
  * <ul>
  *   <li>It takes the registers and references that the other owners have, about every {@link #PERIOD} and soon after an owner

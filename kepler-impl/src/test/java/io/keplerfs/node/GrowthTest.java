@@ -40,7 +40,7 @@ class GrowthTest {
     private static final int COPIES = 3;
     /** Two nodes can find a missing chunk at the same moment and send it twice. */
     private static final double MAX_MOVED = 1.15;
-    /** Ratio of the fullest node to the mean. It comes from the ring (decision 007) and from randomness with 600 chunks. */
+    /** Ratio of the fullest node to the mean. It comes from the ring (docs/performance.md#scale) and from randomness with 600 chunks. */
     private static final double MAX_UNEVEN = 1.12;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -19,7 +19,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the rule of docs/decisions/046-when-a-pod-is-ready.md with real nodes. */
+/** Tests the rule of docs/operating/deploying.md#when-a-pod-is-ready with real nodes. */
 class NewPodReadinessTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -43,7 +43,7 @@ public final class ForceViewCommand extends ViewCommand {
     void check() {
         if (!accepted) {
             throw new IllegalArgumentException(
-                    "this loses all data that only the lost nodes had. Read docs/operating/operations.md, then add "
+                    "this loses all data that only the lost nodes had. Read docs/operating/recovery.md, then add "
                             + "--i-accept-data-loss");
         }
     }
