@@ -42,8 +42,12 @@ class DocumentedLinksTest {
 
     private static boolean leadsSomewhere(Path document, MatchResult link) {
         Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
-        String section = link.group(2);
-        return Files.exists(target) && (section == null || sections(target).contains(section));
+        return exists(target, link.group(2));
+    }
+
+    /** @param section null for the whole file */
+    static boolean exists(Path file, String section) {
+        return Files.exists(file) && (section == null || sections(file).contains(section));
     }
 
     /** The names that GitHub gives to headings. */

@@ -18,8 +18,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Checks that the types, methods and tests that the documents name exist: {@code Type}, {@code package.Type}, {@code
- * Type.method}, {@code Type#test}, and {@code #test} for another test of the type named before. Decisions are left out, because
- * they name types as they were.
+ * Type.method}, {@code Type#test}, and {@code #test} for another test of the type named before.
  */
 class DocumentedNamesTest {
     private static final Path ROOT = Path.of("..");
@@ -27,8 +26,14 @@ class DocumentedNamesTest {
     private static final Pattern NAME =
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
-    /** Headers of HTTP, types of the JDK, and an event of the flight recorder. */
-    private static final Set<String> FOREIGN = Set.of("Allow", "ETag", "Expect", "Repair", "ServiceLoader");
+    /** Headers of HTTP, and an event of the flight recorder. */
+    private static final Set<String> FOREIGN = Set.of("Allow", "ETag", "Expect", "Repair");
+
+    private static final List<String> JDK_PREFIXES =
+            List.of("", "java.io.", "java.lang.", "java.util.", "java.util.function.");
+
+    /** The first cell of a row. The table of upgrading.md has the calls there that do not exist. */
+    private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);
 
     private final Map<String, List<String>> sources = new HashMap<>();
 
@@ -45,15 +50,21 @@ class DocumentedNamesTest {
     @TestFactory
     Stream<DynamicTest> everyNamedTypeAndMethodExists() throws IOException {
         try (Stream<Path> documents = Files.walk(ROOT.resolve("docs"))) {
-            return Stream.concat(documents.toList().stream(), Stream.of(ROOT.resolve("README.md")))
+            return Stream.concat(
+                            documents.toList().stream(),
+                            Stream.of(ROOT.resolve("README.md"), ROOT.resolve("CONTRIBUTING.md")))
                     .filter(document -> document.toString().endsWith(".md"))
-                    .filter(document -> !document.toString().contains("decisions"))
                     .map(document -> DynamicTest.dynamicTest(
                             document.getFileName().toString(),
-                            () -> assertThat(missingNames(Files.readString(document)))
+                            () -> assertThat(missingNames(withoutOldCalls(document)))
                                     .filteredOn(name -> !isWordOfS3(document, name))
                                     .isEmpty()));
         }
+    }
+
+    private static String withoutOldCalls(Path document) throws IOException {
+        String text = Files.readString(document);
+        return document.endsWith("upgrading.md") ? OLD_CALL.matcher(text).replaceAll("") : text;
     }
 
     /** Operations, errors, elements and headers of S3 look like types. */
@@ -79,9 +90,11 @@ class DocumentedNamesTest {
         return missing;
     }
 
-    /** Whether this is the full name of a type of the JDK. */
+    /** Whether this is the full name of a type of the JDK, or the simple name of a common one. */
     private static boolean isInJdk(String name) {
-        return ClassLoader.getPlatformClassLoader().getResource(name.replace('.', '/') + ".class") != null;
+        return JDK_PREFIXES.stream()
+                .map(prefix -> (prefix + name).replace('.', '/') + ".class")
+                .anyMatch(file -> ClassLoader.getPlatformClassLoader().getResource(file) != null);
     }
 
     private boolean exists(String type, String member) {

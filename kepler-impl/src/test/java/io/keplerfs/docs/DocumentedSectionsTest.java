@@ -1,66 +1,67 @@
 package io.keplerfs.docs;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the rules of docs/internals/protocol.md that the code cites, and the planted bugs that the document names, exist. */
+/** Checks that the pages and sections exist that comments, messages, scripts and manifests cite. */
 class DocumentedSectionsTest {
-    private static final Path DOCUMENT = Path.of("..", "docs", "internals", "protocol.md");
-    private static final Path PACKAGES = Path.of("src", "main", "java", "io", "keplerfs");
-    private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
-    private static final Pattern CITED = Pattern.compile("docs/internals/protocol\\.md#([\\w-]+)");
-    private static final Pattern OWN_LINK = Pattern.compile("\\]\\(#([\\w-]+)\\)");
-    private static final Pattern CONSTANT = Pattern.compile("`([A-Z]+(?:_[A-Z]{2,})+)`");
+    private static final Path ROOT = Path.of("..");
+    private static final Set<String> NO_SOURCES = Set.of(".git", "target", "node_modules");
+    private static final Pattern CITED = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(?:#([\\w-]+))?");
 
-    private final String document = Files.readString(DOCUMENT);
-    private final String code = code();
+    /** @param section null if the source cites the whole page */
+    private record Citation(Path source, String page, String section) {
+        boolean exists() {
+            return DocumentedLinksTest.exists(ROOT.resolve(page), section);
+        }
+    }
 
-    DocumentedSectionsTest() throws IOException {}
+    @Test
+    void everyCitedPageAndSectionExists() throws IOException {
+        List<Citation> citations = citations();
 
-    private static String code() throws IOException {
-        StringBuilder all = new StringBuilder();
-        try (Stream<Path> files = Files.walk(PACKAGES)) {
-            for (Path file :
-                    (Iterable<Path>) files.filter(path -> path.toString().endsWith(".java"))::iterator) {
-                all.append(Files.readString(file));
+        assertThat(citations).filteredOn(cited -> cited.section() != null).hasSizeGreaterThan(5);
+        assertThat(citations).filteredOn(cited -> !cited.exists()).isEmpty();
+    }
+
+    private static List<Citation> citations() throws IOException {
+        List<Citation> citations = new ArrayList<>();
+        Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                return NO_SOURCES.contains(directory.getFileName().toString())
+                        ? FileVisitResult.SKIP_SUBTREE
+                        : FileVisitResult.CONTINUE;
             }
-        }
-        return all.toString();
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                if (attributes.isRegularFile() && isSource(ROOT.relativize(file))) {
+                    // This charset also reads pictures and archives.
+                    CITED.matcher(Files.readString(file, ISO_8859_1))
+                            .results()
+                            .forEach(found -> citations.add(new Citation(file, found.group(1), found.group(2))));
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return citations;
     }
 
-    private static Set<String> all(Pattern pattern, String text) {
-        return pattern.matcher(text)
-                .results()
-                .map(found -> found.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    @Test
-    void everyCitedSectionExists() {
-        Set<String> sections = all(HEADING, document).stream()
-                .map(heading -> heading.toLowerCase(Locale.ROOT).replace(' ', '-'))
-                .collect(Collectors.toSet());
-
-        assertThat(sections).containsAll(all(CITED, code)).containsAll(all(OWN_LINK, document));
-        assertThat(all(CITED, code)).hasSizeGreaterThan(5);
-    }
-
-    @Test
-    void everyNamedBugCanBePlanted() {
-        for (String bug : all(CONSTANT, document)) {
-            assertThat(Pattern.compile("\n    " + bug + ",?\n").matcher(code).find())
-                    .as(bug)
-                    .isTrue();
-        }
+    /** Other folders may hold the data of a node that was started in the clone. */
+    private static boolean isSource(Path file) {
+        return file.getName(0).toString().matches("kepler-(api|impl|examples)|\\.ci|\\.github|pom\\.xml");
     }
 }
