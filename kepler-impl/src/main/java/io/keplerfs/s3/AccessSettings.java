@@ -21,7 +21,8 @@ final class AccessSettings {
         call.bytes(bytes -> {
             String text = policyText(bytes);
             boolean isPublic = parse(bucket, text).isPublic();
-            call.changeBucket(
+            BucketChanges.apply(
+                    call,
                     settings -> {
                         if (isPublic
                                 && BucketAccess.of(bucket, settings).block().blocksPolicy()) {
@@ -59,14 +60,17 @@ final class AccessSettings {
     }
 
     static void putPublicAccessBlock(Call call) {
-        BucketDocument.PUBLIC_ACCESS_BLOCK.put(
-                call, sent -> PublicAccessBlock.parse(sent).toXml());
+        BucketChanges.put(
+                call,
+                BucketDocument.PUBLIC_ACCESS_BLOCK,
+                sent -> PublicAccessBlock.parse(sent).toXml());
     }
 
     static void putOwnership(Call call) {
         call.xml("OwnershipControls", sent -> {
             ObjectOwnership ownership = ObjectOwnership.parse(sent);
-            call.changeBucket(
+            BucketChanges.apply(
+                    call,
                     settings -> {
                         BucketAccess access = BucketAccess.of(call.request().bucket(), settings);
                         ownership.checkFits(access.acl(), access.owner());

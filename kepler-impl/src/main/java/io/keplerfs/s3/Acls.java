@@ -17,7 +17,8 @@ final class Acls {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
         call.bytes(document -> {
             Acl acl = new AclReader(owner, owner, call.context().users()).fromHeadersOr(document, call.request());
-            call.changeBucket(
+            BucketChanges.apply(
+                    call,
                     settings -> {
                         BucketAccess.of(call.request().bucket(), settings).checkNew(acl);
                         return settings.withNote(BucketAccess.ACL, acl.toNote());

@@ -55,7 +55,7 @@ final class Authentication {
 
     private Optional<Signature> signatureOf(S3Request request, Instant now) {
         Optional<String> header = request.header("Authorization");
-        boolean v4 = request.hasParameter(SignatureV4.QUERY_PARAMETER) || request.hasParameter("X-Amz-Credential");
+        boolean v4 = request.hasParameter(QueryHeaders.SIGNATURE_V4) || request.hasParameter("X-Amz-Credential");
         boolean v2 = request.hasParameter("AWSAccessKeyId");
         if (header.isPresent() && (v4 || v2)) {
             throw S3Error.INVALID_ARGUMENT.because(

@@ -9,7 +9,6 @@ import io.keplerfs.web.Reply;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /** The settings of a bucket that clients put, get and delete as documents. Each is one note of its {@link BucketSettings}. */
 enum BucketDocument {
@@ -32,7 +31,7 @@ enum BucketDocument {
     private final String note;
 
     /** Empty for the policy, which is JSON. */
-    private final String root;
+    final String root;
 
     private final S3Error missing;
 
@@ -54,6 +53,10 @@ enum BucketDocument {
         return settings.withNote(note, text);
     }
 
+    BucketSettings remove(BucketSettings settings) {
+        return settings.withoutNote(note);
+    }
+
     /** Returns a reader that parses the document once for each record of a bucket, and not for each request. Thread-safe. */
     <T> Function<BucketInfo, Optional<T>> reader(Function<Xml, T> parser) {
         ConcurrentMap<BucketSettings, Optional<T>> parsed = CacheBuilder.newBuilder()
@@ -67,10 +70,6 @@ enum BucketDocument {
                 : Optional.empty();
     }
 
-    void get(Call call) {
-        call.answer(reply(call.bucketInfo().settings()));
-    }
-
     Reply reply(BucketSettings settings) {
         String text = text(settings)
                 .orElseThrow(() -> missing.because("the bucket has no " + (root.isEmpty() ? "policy" : root)));
@@ -80,18 +79,5 @@ enum BucketDocument {
             return reply;
         }
         return Replies.xml(xml(settings).orElseThrow());
-    }
-
-    /** @param check refuses a bad document, or returns the one to keep */
-    void put(Call call, UnaryOperator<Xml> check) {
-        call.xml(root, sent -> {
-            String text = check.apply(sent).toString();
-            call.changeBucket(settings -> set(settings, text), Replies.ok());
-        });
-    }
-
-    /** Deleting what is not there succeeds. */
-    void delete(Call call) {
-        call.changeBucket(settings -> settings.withoutNote(note), Replies.noContent());
     }
 }

@@ -20,15 +20,7 @@ record BucketEncryption(Optional<String> algorithm, Optional<String> keyId, bool
         return READER.apply(bucket).orElse(NONE);
     }
 
-    /** Serves PutBucketEncryption. A key that this node lacks is refused now, and not with each put. */
-    static void put(Call call) {
-        BucketDocument.ENCRYPTION.put(call, document -> {
-            parse(document).key(call.context().encryptionKeys);
-            return document;
-        });
-    }
-
-    private static BucketEncryption parse(Xml configuration) {
+    static BucketEncryption parse(Xml configuration) {
         if (configuration.children().size() != 1) {
             throw S3Error.MALFORMED_XML.because(configuration.name() + " needs exactly one Rule");
         }

@@ -28,7 +28,7 @@ final class BucketLifecycle {
     }
 
     static void put(Call call) {
-        BucketDocument.LIFECYCLE.put(call, Lifecycle::checked);
+        BucketChanges.put(call, BucketDocument.LIFECYCLE, Lifecycle::checked);
     }
 
     /** Adds the header of a write, or of a read that names no version. */

@@ -36,7 +36,7 @@ final class BucketVersioning {
                 case "Suspended" -> Versioning.SUSPENDED;
                 default -> throw S3Error.MALFORMED_XML.because("Status must be Enabled or Suspended");
             };
-            call.changeBucket(settings -> change(settings, wanted), Replies.ok());
+            BucketChanges.apply(call, settings -> change(settings, wanted), Replies.ok());
         });
     }
 

@@ -91,6 +91,14 @@ final class Buckets {
                 .getOrDefault(LOCATION, call.context().options.region());
     }
 
+    /** Serves PutBucketEncryption. A key that this node lacks is refused now, and not with each put. */
+    static void putEncryption(Call call) {
+        BucketChanges.put(call, BucketDocument.ENCRYPTION, document -> {
+            BucketEncryption.parse(document).key(call.context().encryptionKeys);
+            return document;
+        });
+    }
+
     static void delete(Call call) {
         CompletableFuture<Void> deleted = call.context()
                 .cluster

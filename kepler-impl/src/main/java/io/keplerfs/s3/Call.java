@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
-import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PutOptions;
@@ -26,7 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -227,23 +225,6 @@ final class Call {
     <T> CompletableFuture<T> delete(DeleteOptions options, Function<DeleteOptions, CompletableFuture<T>> delete) {
         return new RepeatedWrite<>(exchange.loop(), context.server::nanoTime, id -> delete.apply(options.retryOf(id)))
                 .after(delete.apply(options));
-    }
-
-    /**
-     * Changes the settings of the bucket, and then answers.
-     *
-     * @param change may run more than once, on any thread, and may refuse the request
-     */
-    void changeBucket(UnaryOperator<BucketSettings> change, Reply success) {
-        String owner = BucketAccess.ownerOf(bucketInfo().settings());
-        UnaryOperator<BucketSettings> guarded = settings -> {
-            // A slow client must not change the bucket that another user has made under this name meanwhile.
-            if (!BucketAccess.ownerOf(settings).equals(owner)) {
-                throw Failures.missing(request);
-            }
-            return change.apply(settings);
-        };
-        then(context.cluster.changeBucketAsync(request.bucket(), guarded), changed -> answer(success));
     }
 
     private static <T> T refusing(Refusable<T> step) {

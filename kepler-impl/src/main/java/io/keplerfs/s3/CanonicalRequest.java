@@ -62,7 +62,7 @@ final class CanonicalRequest {
 
     private static String query(S3Request request) {
         return request.query().stream()
-                .filter(parameter -> !parameter.name().equals(SignatureV4.QUERY_PARAMETER))
+                .filter(parameter -> !parameter.name().equals(QueryHeaders.SIGNATURE_V4))
                 .map(parameter -> new S3Request.Parameter(
                         PercentEncoding.COMPONENT.encode(parameter.name()),
                         PercentEncoding.COMPONENT.encode(parameter.value())))

@@ -17,7 +17,6 @@ import java.util.regex.Pattern;
  * @param byNumber at least one
  */
 record ChosenParts(SortedMap<Integer, Choice> byNumber) {
-    static final long MIN_PART_BYTES = 5 << 20;
     private static final Pattern HEX = Pattern.compile("[0-9a-f]{32}|[0-9a-f]{64}");
 
     /** @param checksum if the client names one */
@@ -71,9 +70,9 @@ record ChosenParts(SortedMap<Integer, Choice> byNumber) {
             parts.add(part);
         });
         for (PartInfo part : parts.subList(0, parts.size() - 1)) {
-            if (part.sizeBytes() < MIN_PART_BYTES) {
+            if (part.sizeBytes() < ObjectPart.MIN_BYTES) {
                 throw S3Error.ENTITY_TOO_SMALL.because("part " + part.number() + " has " + part.sizeBytes()
-                        + " bytes. Each part but the last needs " + MIN_PART_BYTES);
+                        + " bytes. Each part but the last needs " + ObjectPart.MIN_BYTES);
             }
         }
         return parts;

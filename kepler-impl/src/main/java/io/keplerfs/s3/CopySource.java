@@ -2,15 +2,12 @@ package io.keplerfs.s3;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.common.base.Splitter;
 import com.google.common.io.Closeables;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.web.ByteRange;
 import io.keplerfs.web.Reply;
-import io.keplerfs.wire.PercentEncoding;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -19,32 +16,25 @@ import java.util.regex.Pattern;
 
 /** The object that a copy reads. The caller may read it, and it meets the conditions of the request. */
 record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
-    static final String HEADER = "x-amz-copy-source";
-    private static final String VERSION = "?versionId=";
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d{1,18})-(\\d{1,18})");
 
     static CompletableFuture<CopySource> open(Call call) {
-        Name named = Name.parse(call.request().header(HEADER).orElseThrow());
-        return call.context().findBucket(named.bucket).thenCompose(bucket -> {
-            ObjectName name = new ObjectName(call, bucket, named.key, named.versionId);
-            return name.open(call.permissions().toRead(bucket, named.key, named.versionId))
+        CopySourceHeader named = CopySourceHeader.parse(
+                call.request().header(CopySourceHeader.NAME).orElseThrow());
+        return call.context().findBucket(named.bucket()).thenCompose(bucket -> {
+            ObjectName name = new ObjectName(call, bucket, named.key(), named.versionId());
+            return name.open(call.permissions().toRead(bucket, named.key(), named.versionId()))
                     .thenApply(stored -> checked(call, name, stored))
                     .exceptionallyCompose(
                             Failures.on(S3Exception.class, refused -> failedFuture(aboutSource(refused))));
         });
     }
 
-    /** The source that a header names, as {@code bucket/key}. */
-    static String pathIn(String header) {
-        Name named = Name.parse(header);
-        return named.bucket + "/" + named.key;
-    }
-
     private static CopySource checked(Call call, ObjectName name, FileSnapshot stored) {
         Encryption encryption = call.context()
                 .encryptionKeys
                 .open(stored.info().notes(), WrappingKey.ofCustomerForSource(call.request()));
-        ObjectConditions conditions = new ObjectConditions(call.request(), HEADER + "-", stored.info());
+        ObjectConditions conditions = new ObjectConditions(call.request(), CopySourceHeader.NAME + "-", stored.info());
         conditions.requireExpected();
         if (conditions.isKnownToClient()) {
             throw conditions.failed();
@@ -68,13 +58,14 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
 
     /** The range that UploadPartCopy asks for. */
     ByteRange range(S3Request request) {
-        return request.header(HEADER + "-range").map(this::range).orElse(whole());
+        return request.header(CopySourceHeader.NAME + "-range").map(this::range).orElse(whole());
     }
 
     private ByteRange range(String text) {
         Matcher range = RANGE.matcher(text);
         if (!range.matches()) {
-            throw S3Error.INVALID_ARGUMENT.because(HEADER + "-range must be bytes=first-last, not '" + text + "'");
+            throw S3Error.INVALID_ARGUMENT.because(
+                    CopySourceHeader.NAME + "-range must be bytes=first-last, not '" + text + "'");
         }
         long first = Long.parseLong(range.group(1));
         long last = Long.parseLong(range.group(2));
@@ -104,30 +95,7 @@ record CopySource(ObjectName name, FileSnapshot stored, Encryption encryption) {
     }
 
     Reply describe(Reply reply) {
-        name.idOf(info()).ifPresent(id -> reply.headers().set(HEADER + "-version-id", id));
+        name.idOf(info()).ifPresent(id -> reply.headers().set(CopySourceHeader.NAME + "-version-id", id));
         return reply;
-    }
-
-    private record Name(String bucket, String key, Optional<String> versionId) {
-        static Name parse(String header) {
-            int mark = header.indexOf(VERSION);
-            String path = decode(mark < 0 ? header : header.substring(0, mark));
-            List<String> names = Splitter.on('/').limit(2).splitToList(path.startsWith("/") ? path.substring(1) : path);
-            if (names.size() < 2 || names.contains("")) {
-                throw S3Error.INVALID_ARGUMENT.because(HEADER + " must be bucket/key, not '" + header + "'");
-            }
-            return new Name(
-                    names.get(0),
-                    names.get(1),
-                    mark < 0 ? Optional.empty() : Optional.of(header.substring(mark + VERSION.length())));
-        }
-
-        private static String decode(String encoded) {
-            try {
-                return PercentEncoding.decode(encoded);
-            } catch (IllegalArgumentException malformed) {
-                throw new S3Exception(S3Error.INVALID_ARGUMENT, HEADER + " must be percent-encoded UTF-8", malformed);
-            }
-        }
     }
 }

@@ -17,7 +17,7 @@ final class Cors {
     private Cors() {}
 
     static void put(Call call) {
-        BucketDocument.CORS.put(call, sent -> {
+        BucketChanges.put(call, BucketDocument.CORS, sent -> {
             CorsRules.parse(sent);
             return sent;
         });

@@ -38,9 +38,9 @@ final class Handlers {
             case LIST_MULTIPART_UPLOADS -> new UploadListing(call).answer();
 
             // Encryption
-            case GET_BUCKET_ENCRYPTION -> BucketDocument.ENCRYPTION.get(call);
-            case PUT_BUCKET_ENCRYPTION -> BucketEncryption.put(call);
-            case DELETE_BUCKET_ENCRYPTION -> BucketDocument.ENCRYPTION.delete(call);
+            case GET_BUCKET_ENCRYPTION -> get(call, BucketDocument.ENCRYPTION);
+            case PUT_BUCKET_ENCRYPTION -> Buckets.putEncryption(call);
+            case DELETE_BUCKET_ENCRYPTION -> BucketChanges.delete(call, BucketDocument.ENCRYPTION);
 
             // Forms
             case POST_OBJECT -> FormUpload.serve(call);
@@ -50,31 +50,31 @@ final class Handlers {
             case PUT_BUCKET_ACL -> Acls.putOfBucket(call);
             case GET_OBJECT_ACL -> Acls.getOfObject(call);
             case PUT_OBJECT_ACL -> Acls.putOfObject(call);
-            case GET_BUCKET_POLICY -> BucketDocument.POLICY.get(call);
+            case GET_BUCKET_POLICY -> get(call, BucketDocument.POLICY);
             case PUT_BUCKET_POLICY -> AccessSettings.putPolicy(call);
-            case DELETE_BUCKET_POLICY -> BucketDocument.POLICY.delete(call);
+            case DELETE_BUCKET_POLICY -> BucketChanges.delete(call, BucketDocument.POLICY);
             case GET_BUCKET_POLICY_STATUS -> AccessSettings.policyStatus(call);
-            case GET_PUBLIC_ACCESS_BLOCK -> BucketDocument.PUBLIC_ACCESS_BLOCK.get(call);
+            case GET_PUBLIC_ACCESS_BLOCK -> get(call, BucketDocument.PUBLIC_ACCESS_BLOCK);
             case PUT_PUBLIC_ACCESS_BLOCK -> AccessSettings.putPublicAccessBlock(call);
-            case DELETE_PUBLIC_ACCESS_BLOCK -> BucketDocument.PUBLIC_ACCESS_BLOCK.delete(call);
-            case GET_BUCKET_OWNERSHIP_CONTROLS -> BucketDocument.OWNERSHIP.get(call);
+            case DELETE_PUBLIC_ACCESS_BLOCK -> BucketChanges.delete(call, BucketDocument.PUBLIC_ACCESS_BLOCK);
+            case GET_BUCKET_OWNERSHIP_CONTROLS -> get(call, BucketDocument.OWNERSHIP);
             case PUT_BUCKET_OWNERSHIP_CONTROLS -> AccessSettings.putOwnership(call);
-            case DELETE_BUCKET_OWNERSHIP_CONTROLS -> BucketDocument.OWNERSHIP.delete(call);
+            case DELETE_BUCKET_OWNERSHIP_CONTROLS -> BucketChanges.delete(call, BucketDocument.OWNERSHIP);
 
             // Browsers
-            case GET_BUCKET_CORS -> BucketDocument.CORS.get(call);
+            case GET_BUCKET_CORS -> get(call, BucketDocument.CORS);
             case PUT_BUCKET_CORS -> Cors.put(call);
-            case DELETE_BUCKET_CORS -> BucketDocument.CORS.delete(call);
+            case DELETE_BUCKET_CORS -> BucketChanges.delete(call, BucketDocument.CORS);
             case PREFLIGHT -> Cors.preflight(call);
-            case GET_BUCKET_WEBSITE -> BucketDocument.WEBSITE.get(call);
+            case GET_BUCKET_WEBSITE -> get(call, BucketDocument.WEBSITE);
             case PUT_BUCKET_WEBSITE -> WebsiteVisit.configure(call);
-            case DELETE_BUCKET_WEBSITE -> BucketDocument.WEBSITE.delete(call);
+            case DELETE_BUCKET_WEBSITE -> BucketChanges.delete(call, BucketDocument.WEBSITE);
             case WEBSITE -> WebsiteVisit.serve(call);
 
             // Tags, locks and lifecycle
-            case GET_BUCKET_TAGGING -> BucketDocument.TAGGING.get(call);
+            case GET_BUCKET_TAGGING -> get(call, BucketDocument.TAGGING);
             case PUT_BUCKET_TAGGING -> Tagging.putOfBucket(call);
-            case DELETE_BUCKET_TAGGING -> BucketDocument.TAGGING.delete(call);
+            case DELETE_BUCKET_TAGGING -> BucketChanges.delete(call, BucketDocument.TAGGING);
             case GET_OBJECT_TAGGING -> Tagging.get(call);
             case PUT_OBJECT_TAGGING -> Tagging.put(call);
             case DELETE_OBJECT_TAGGING -> Tagging.delete(call);
@@ -86,7 +86,7 @@ final class Handlers {
             case PUT_OBJECT_LEGAL_HOLD -> ObjectLock.putLegalHold(call);
             case GET_BUCKET_LIFECYCLE -> BucketLifecycle.get(call);
             case PUT_BUCKET_LIFECYCLE -> BucketLifecycle.put(call);
-            case DELETE_BUCKET_LIFECYCLE -> BucketDocument.LIFECYCLE.delete(call);
+            case DELETE_BUCKET_LIFECYCLE -> BucketChanges.delete(call, BucketDocument.LIFECYCLE);
 
             // What KeplerFS does not have
             case GET_BUCKET_ACCELERATE -> call.answer(Xml.of("AccelerateConfiguration"));
@@ -103,6 +103,10 @@ final class Handlers {
                 throw S3Error.REPLICATION_CONFIGURATION_NOT_FOUND.because("KeplerFS replicates to no other bucket");
             case GET_OBJECT_TORRENT -> throw S3Error.NO_SUCH_KEY.because("KeplerFS makes no torrents");
         }
+    }
+
+    private static void get(Call call, BucketDocument document) {
+        call.answer(document.reply(call.bucketInfo().settings()));
     }
 
     /** With an id the request asks for one configuration, and without for the list of all. */

@@ -28,7 +28,7 @@ final class ObjectLock {
         if (settings.holds() && BucketDocument.OBJECT_LOCK.text(settings).isEmpty()) {
             call.answer(Xml.of(CONFIGURATION).with("ObjectLockEnabled", "Enabled"));
         } else {
-            BucketDocument.OBJECT_LOCK.get(call);
+            call.answer(BucketDocument.OBJECT_LOCK.reply(call.bucketInfo().settings()));
         }
     }
 
@@ -39,8 +39,10 @@ final class ObjectLock {
                     .with(DefaultRetention.of(document)
                             .map(DefaultRetention::toRule)
                             .orElse(null));
-            call.changeBucket(
-                    settings -> BucketDocument.OBJECT_LOCK.set(locked(settings), checked.toString()), Replies.ok());
+            BucketChanges.apply(
+                    call,
+                    settings -> BucketDocument.OBJECT_LOCK.set(locked(settings), checked.toString()),
+                    Replies.ok());
         });
     }
 

@@ -17,6 +17,9 @@ import java.util.concurrent.CompletableFuture;
  * @param range where it lies in the object
  */
 record ObjectPart(int number, ByteRange range, PartTag tag) {
+    /** The least size of each part but the last. */
+    static final long MIN_BYTES = 5 << 20;
+
     /** What a part takes in memory, about. */
     private static final int BYTES = 512;
 
@@ -25,8 +28,7 @@ record ObjectPart(int number, ByteRange range, PartTag tag) {
         if (ObjectNote.MULTIPART.in(object.info().notes()).isEmpty()) {
             return completedFuture(List.of());
         }
-        call.reserve(
-                BYTES * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / ChosenParts.MIN_PART_BYTES));
+        call.reserve(BYTES * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / MIN_BYTES));
         return call.onEventLoop(object.partsAsync()).thenApply(ObjectPart::lineUp);
     }
 

@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
 
 /** Finds the {@code x-amz-} headers that SDKs move into the query of a presigned URL, so that its holder need not send them. */
 final class QueryHeaders {
+    static final String SIGNATURE_V4 = "X-Amz-Signature";
+    static final String SIGNATURE_V2 = "Signature";
+
     private static final Set<String> OF_THE_SIGNATURE = Set.of(
             "x-amz-algorithm",
             "x-amz-credential",
@@ -48,8 +51,7 @@ final class QueryHeaders {
     }
 
     private static boolean isSignature(S3Request.Parameter parameter) {
-        return parameter.name().equals(SignatureV4.QUERY_PARAMETER)
-                || parameter.name().equals(SignatureV2.QUERY_PARAMETER);
+        return parameter.name().equals(SIGNATURE_V4) || parameter.name().equals(SIGNATURE_V2);
     }
 
     /** Whether the query has all that this header says, so that a signature of the query covers it. */

@@ -101,8 +101,8 @@ record RequestFacts(
 
     /** A source has many spellings, and a Deny must match them all. */
     private static String text(String header, String value) {
-        return header.equals(CopySource.HEADER)
-                ? CopySource.pathIn(value)
+        return header.equals(CopySourceHeader.NAME)
+                ? CopySourceHeader.parse(value).path()
                 : new String(value.getBytes(ISO_8859_1), UTF_8);
     }
 
@@ -117,7 +117,7 @@ record RequestFacts(
                     case REQUEST_TAG, REQUEST_TAG_NAMES -> true;
                     case HEADER ->
                         key.name().startsWith("x-amz-")
-                                && !key.name().startsWith(CopySource.HEADER)
+                                && !key.name().startsWith(CopySourceHeader.NAME)
                                 && !key.name().equals("x-amz-content-sha256");
                     default -> false;
                 };

@@ -74,7 +74,7 @@ final class RequestLog {
             line.addProperty("error", error.code());
         }
         request.parameter("versionId").ifPresent(id -> line.addProperty("versionId", shortened(id)));
-        request.header("x-amz-copy-source").ifPresent(source -> {
+        request.header(CopySourceHeader.NAME).ifPresent(source -> {
             JsonArray sources = new JsonArray();
             sources.add(shortened(source));
             line.add("from", sources);

@@ -22,6 +22,9 @@ import java.util.random.RandomGenerator;
 
 /** Holds what all requests to one endpoint share. Thread-safe. */
 final class S3Context {
+    /** An unknown name costs a read from other nodes, which goes on when the client has left. So strangers get only so many at once. */
+    static final int MOST_ANONYMOUS_LOOKUPS = 128;
+
     final WebServer server;
     final S3Options options;
     final KeplerCluster cluster;
@@ -30,7 +33,7 @@ final class S3Context {
 
     final EncryptionKeys encryptionKeys;
     final RequestLog log;
-    final Semaphore anonymousLookups = new Semaphore(S3Dispatcher.MOST_ANONYMOUS_LOOKUPS);
+    private final Semaphore anonymousLookups = new Semaphore(MOST_ANONYMOUS_LOOKUPS);
     private final KeyCache keys;
     private final LongSupplier clusterMillis;
 
@@ -79,5 +82,12 @@ final class S3Context {
             boolean missing = outcome instanceof NotFoundException || outcome instanceof InvalidRequestException;
             return failedFuture(missing ? S3Error.NO_SUCH_BUCKET.because("the bucket does not exist") : outcome);
         });
+    }
+
+    /** As {@link #findBucket}, but fails with SlowDown beyond {@link #MOST_ANONYMOUS_LOOKUPS}. */
+    CompletableFuture<BucketInfo> findBucketForStranger(String name) {
+        return anonymousLookups.tryAcquire()
+                ? findBucket(name).whenComplete((bucket, failure) -> anonymousLookups.release())
+                : failedFuture(S3Error.SLOW_DOWN.because("too many anonymous requests wait for their buckets"));
     }
 }

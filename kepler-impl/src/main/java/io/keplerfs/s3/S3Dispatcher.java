@@ -1,7 +1,6 @@
 package io.keplerfs.s3;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.web.DiscardedBody;
@@ -21,9 +20,6 @@ import java.util.concurrent.CompletableFuture;
  * <p>The handler checks the rest. Only when it asks for the body does the client get {@code 100 Continue}.
  */
 record S3Dispatcher(S3Context context, S3Exchange exchange) {
-    /** An unknown name costs a read from other nodes, which goes on when the client has left. So strangers get only so many at once. */
-    static final int MOST_ANONYMOUS_LOOKUPS = 128;
-
     void begin() {
         S3Request request = S3Request.parse(
                 exchange.request(),
@@ -73,14 +69,9 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
     }
 
     private CompletableFuture<BucketInfo> findBucket(S3Request request) {
-        if (!exchange.requester.isAnonymous()) {
-            return context.findBucket(request.bucket());
-        }
-        if (!context.anonymousLookups.tryAcquire()) {
-            return failedFuture(S3Error.SLOW_DOWN.because("too many anonymous requests wait for their buckets"));
-        }
-        return context.findBucket(request.bucket())
-                .whenComplete((bucket, failure) -> context.anonymousLookups.release());
+        return exchange.requester.isAnonymous()
+                ? context.findBucketForStranger(request.bucket())
+                : context.findBucket(request.bucket());
     }
 
     private void admit(Call call) {

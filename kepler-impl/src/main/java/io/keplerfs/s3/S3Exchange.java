@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +23,7 @@ final class S3Exchange extends WebExchange {
     private static final Logger log = LoggerFactory.getLogger(S3Exchange.class);
 
     private final S3Context context;
+    private final Consumer<S3Exchange> handler;
     private final String id;
 
     /** The {@link S3Dispatcher} sets this and the next fields as it learns them. */
@@ -42,9 +44,10 @@ final class S3Exchange extends WebExchange {
     /** The error that was answered, for the audit log. */
     volatile @Nullable S3Error error;
 
-    S3Exchange(HttpConnection connection, HttpRequest head, S3Context context) {
+    S3Exchange(HttpConnection connection, HttpRequest head, S3Context context, Consumer<S3Exchange> handler) {
         super(connection, head);
         this.context = context;
+        this.handler = handler;
         this.id = context.newRequestId();
     }
 
@@ -54,7 +57,7 @@ final class S3Exchange extends WebExchange {
 
     @Override
     protected void serve() {
-        new S3Dispatcher(context, this).begin();
+        handler.accept(this);
     }
 
     /** Anonymous callers are strangers. Only their transfers, which need reserved memory, share one account. */

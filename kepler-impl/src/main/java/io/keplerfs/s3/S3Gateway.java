@@ -54,7 +54,7 @@ public final class S3Gateway implements WebService {
 
     @Override
     public WebExchange open(HttpConnection connection, HttpRequest head) {
-        return new S3Exchange(connection, head, context);
+        return new S3Exchange(connection, head, context, exchange -> new S3Dispatcher(context, exchange).begin());
     }
 
     @Override

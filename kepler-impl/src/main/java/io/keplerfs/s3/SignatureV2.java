@@ -27,7 +27,6 @@ import java.util.stream.Collectors;
  */
 record SignatureV2(String keyId, List<String> texts, String shown) implements Signature {
     static final String PREFIX = "AWS ";
-    static final String QUERY_PARAMETER = "Signature";
 
     private static final Set<String> SIGNED_PARAMETERS = Set.of(
             "accelerate",
@@ -85,7 +84,7 @@ record SignatureV2(String keyId, List<String> texts, String shown) implements Si
         return new SignatureV2(
                 request.parameter("AWSAccessKeyId").orElse(""),
                 texts(request, expires),
-                request.parameter(QUERY_PARAMETER).orElse(""));
+                request.parameter(QueryHeaders.SIGNATURE_V2).orElse(""));
     }
 
     static SignatureV2 ofForm(PostForm form, String policy) {

@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 record SignatureV4(String keyId, String scope, String time, List<String> texts, String shown) implements Signature {
     static final String ALGORITHM = "AWS4-HMAC-SHA256";
-    static final String QUERY_PARAMETER = "X-Amz-Signature";
 
     private static final Duration MAX_LIFETIME = Duration.ofDays(7);
     private static final Pattern HEADER =
@@ -34,7 +33,8 @@ record SignatureV4(String keyId, String scope, String time, List<String> texts, 
     /** The keys of SSE-C stay out of the log. */
     private static final Pattern CUSTOMER_KEY = Pattern.compile("(?i)(customer-key[:=])[^\\n&]*");
 
-    private static final Logger log = LoggerFactory.getLogger(SignatureV4.class);
+    /** Operators set the level of this logger by the name in the manual, so the name does not follow the package. */
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.s3.SignatureV4");
 
     static SignatureV4 ofHeader(S3Request request, String authorization, Instant now) {
         Matcher parts = HEADER.matcher(authorization);
@@ -61,7 +61,11 @@ record SignatureV4(String keyId, String scope, String time, List<String> texts, 
         RequestTime.checkLifetime(time, time.plusSeconds(seconds), now);
         String credential = parameter(request, "X-Amz-Credential");
         String payload = request.header(BodyClaims.PAYLOAD_HEADER).orElse(BodyClaims.UNSIGNED);
-        return of(credential, time, parameter(request, QUERY_PARAMETER), S3Error.AUTHORIZATION_QUERY_PARAMETERS)
+        return of(
+                        credential,
+                        time,
+                        parameter(request, QueryHeaders.SIGNATURE_V4),
+                        S3Error.AUTHORIZATION_QUERY_PARAMETERS)
                 .over(request, parameter(request, "X-Amz-SignedHeaders"), payload);
     }
 

@@ -8,8 +8,10 @@ final class Tagging {
     private Tagging() {}
 
     static void putOfBucket(Call call) {
-        BucketDocument.TAGGING.put(
-                call, document -> Tags.of(document, Tags.MAX_OF_BUCKET).toXml());
+        BucketChanges.put(
+                call,
+                BucketDocument.TAGGING,
+                document -> Tags.of(document, Tags.MAX_OF_BUCKET).toXml());
     }
 
     static void get(Call call) {

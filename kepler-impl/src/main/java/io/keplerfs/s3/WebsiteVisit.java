@@ -23,7 +23,7 @@ record WebsiteVisit(Call call, Website site) {
             List.of("Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since");
 
     static void configure(Call call) {
-        BucketDocument.WEBSITE.put(call, sent -> {
+        BucketChanges.put(call, BucketDocument.WEBSITE, sent -> {
             Website.parse(sent);
             return sent;
         });

@@ -159,12 +159,12 @@ class FailingStoreTest {
     @Test
     void strangersThatLeaveCannotPileUpLookupsOfBuckets() throws IOException {
         bucket = new CompletableFuture<>();
-        for (int i = 0; i < S3Dispatcher.MOST_ANONYMOUS_LOOKUPS; i++) {
+        for (int i = 0; i < S3Context.MOST_ANONYMOUS_LOOKUPS; i++) {
             try (S3Client.Connection leaving = client.connect()) {
                 leaving.say(client.get("box").head());
             }
         }
-        await().until(() -> lookups.get() == S3Dispatcher.MOST_ANONYMOUS_LOOKUPS);
+        await().until(() -> lookups.get() == S3Context.MOST_ANONYMOUS_LOOKUPS);
         client.get("box").send().isError(S3Error.SLOW_DOWN);
 
         bucket.complete(PUBLIC);

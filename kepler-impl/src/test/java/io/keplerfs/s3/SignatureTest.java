@@ -4,6 +4,10 @@ import static io.keplerfs.s3.RecordedRequest.assertRefused;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.common.io.Resources;
 import com.google.gson.Gson;
 import io.keplerfs.Credentials;
@@ -24,11 +28,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
 
 /** Checks signatures that others have made: real clients, and the examples in AWS's documentation. */
 class SignatureTest {
@@ -212,6 +218,26 @@ class SignatureTest {
         assertRefused(S3Error.SIGNATURE_DOES_NOT_MATCH, () -> sender(PRESIGNED.replace("86400", "604800")));
         now = AWS_TIME.minusSeconds(901);
         assertRefused(S3Error.ACCESS_DENIED, () -> sender(PRESIGNED));
+    }
+
+    @Test
+    void theLoggerThatTheManualNamesShowsTheCanonicalRequest() {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.s3.SignatureV4");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        logger.setLevel(Level.DEBUG);
+        logger.addAppender(lines);
+        try {
+            sender(GET);
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(null);
+        }
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(line -> assertThat(line).contains("canonical request of key " + AWS_ID, "/test.txt"));
     }
 
     @Test
