@@ -2,7 +2,9 @@ package io.keplerfs.files;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Waiting;
+import io.keplerfs.register.Registers;
 import io.keplerfs.values.VersionId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -12,19 +14,19 @@ import java.util.concurrent.Executor;
  * @param callbacks completes futures that the application may add callbacks to
  * @param completion completes the futures of these calls
  */
-record AsyncCalls(ApplicationCalls running, Executor callbacks, Executor completion) {
-    AsyncCalls(ApplicationCalls running, Executor callbacks) {
-        this(running, callbacks, callbacks);
+record AsyncCalls(ApplicationCalls running, Registers registers, Executor callbacks, Executor completion) {
+    AsyncCalls(ApplicationCalls running, Registers registers, Executor callbacks) {
+        this(running, registers, callbacks, callbacks);
     }
 
     /** Completes futures on the thread that ends the call, often the loop. For a caller that only waits for one call. */
     AsyncCalls direct() {
-        return new AsyncCalls(running, callbacks, Runnable::run);
+        return new AsyncCalls(running, registers, callbacks, Runnable::run);
     }
 
     /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
     AsyncCalls ordinary() {
-        return new AsyncCalls(running, callbacks);
+        return new AsyncCalls(running, registers, callbacks);
     }
 
     /** Starts a call, or refuses its arguments. */
@@ -41,8 +43,13 @@ record AsyncCalls(ApplicationCalls running, Executor callbacks, Executor complet
         return running.track(new CompletableFuture<>(), completion, running.reading(), () -> start(call));
     }
 
-    /** Starts a write once its id is known. A caller that does not get its result learns the id. */
-    <T> CompletableFuture<T> write(CompletableFuture<VersionId> version, Write<T> write) {
+    <T> CompletableFuture<T> write(Write<T> write) {
+        return write(Optional.empty(), write);
+    }
+
+    /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
+    <T> CompletableFuture<T> write(Optional<VersionId> chosen, Write<T> write) {
+        CompletableFuture<VersionId> version = registers.chosenOrNewVersion(chosen);
         return running.track(
                 new Waiting.Write<>(version),
                 completion,

@@ -7,10 +7,13 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Comparators;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.Consistency;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -39,7 +42,8 @@ final class BucketCatalog {
 
     private static final Logger log = LoggerFactory.getLogger(BucketCatalog.class);
 
-    private final NodeContext node;
+    private final Loop loop;
+    private final LocalDisk disk;
     private final CurrentVersionReader versions;
     private final Map<String, Cached> cache = new ConcurrentHashMap<>();
     private final Cache<String, BucketRecord> largeRecords = CacheBuilder.newBuilder()
@@ -56,8 +60,9 @@ final class BucketCatalog {
      */
     private record Cached(Optional<BucketRecord> record, boolean isWhole, long stamp, long atNanos, long cachedNanos) {}
 
-    BucketCatalog(NodeContext node, CurrentVersionReader versions) {
-        this.node = node;
+    BucketCatalog(Loop loop, LocalDisk disk, CurrentVersionReader versions) {
+        this.loop = loop;
+        this.disk = disk;
         this.versions = versions;
     }
 
@@ -79,6 +84,15 @@ final class BucketCatalog {
                         UnavailableException.class, cached.record().get()));
     }
 
+    CompletableFuture<BucketRecord> require(String bucket, Consistency consistency, Duration timeout) {
+        return consistency == Consistency.LOCAL ? requireLocal(bucket, timeout) : require(bucket, timeout);
+    }
+
+    /** Completes with the register of a file. Fails like {@link #require}. */
+    CompletableFuture<RegisterKey> registerOf(String bucket, String key, Duration timeout) {
+        return require(bucket, timeout).thenApply(record -> record.registerOf(bucket, key));
+    }
+
     /** As {@link #require}, with all notes. If they were evicted and cannot be read again, the call fails. */
     CompletableFuture<BucketInfo> describe(String bucket, Duration timeout) {
         return require(bucket, timeout)
@@ -98,7 +112,7 @@ final class BucketCatalog {
 
     /** The newest record with all its notes, never from the cache. */
     CompletableFuture<BucketRecord> readWhole(String bucket, Duration timeout) {
-        long begunNanos = node.loop().nanoTime();
+        long begunNanos = loop.nanoTime();
         return versions.newest(BucketRecord.registerOf(bucket), timeout).thenCompose(value -> {
             remember(bucket, value, begunNanos);
             return orMissing(bucket, BucketRecord.of(value));
@@ -110,7 +124,7 @@ final class BucketCatalog {
     }
 
     private boolean isFresh(Cached cached) {
-        return node.loop().nanoTime() - cached.atNanos() < CACHE_TIME.toNanos();
+        return loop.nanoTime() - cached.atNanos() < CACHE_TIME.toNanos();
     }
 
     /** The newest record that this node knows of a bucket that was {@linkplain #require required} a moment ago. */
@@ -130,16 +144,17 @@ final class BucketCatalog {
         return Optional.ofNullable(cache.get(bucket)).flatMap(Cached::record);
     }
 
-    /** As {@link #require}, but also completes for a deleted bucket. For the cleanup after its files. */
-    CompletableFuture<BucketRecord> requireEvenDeleted(String bucket, Duration timeout) {
+    /** As {@link #registerOf}, but also completes for a deleted bucket. For the cleanup after its files. */
+    CompletableFuture<RegisterKey> registerEvenIfDeleted(String bucket, String key, Duration timeout) {
         return require(bucket, timeout)
                 // Only an empty bucket can be deleted. So none of its files is committed, whichever register is asked.
-                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED));
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED))
+                .thenApply(record -> record.registerOf(bucket, key));
     }
 
     /** As {@link #require}, but never from the cache. */
     CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
-        long begunNanos = node.loop().nanoTime();
+        long begunNanos = loop.nanoTime();
         return versions.newest(BucketRecord.registerOf(bucket), timeout)
                 .thenCompose(value -> orMissing(bucket, remember(bucket, value, begunNanos)));
     }
@@ -164,7 +179,7 @@ final class BucketCatalog {
 
     /** The record that an earlier run has stored. */
     private CompletableFuture<Optional<BucketRecord>> fromEarlierRun(String bucket) {
-        return node.read(tables -> tables.setting(SETTING + bucket)
+        return disk.read(tables -> tables.setting(SETTING + bucket)
                 .filter(bytes -> bytes.length > 0)
                 .map(BucketRecord::fromBytes));
     }
@@ -191,8 +206,7 @@ final class BucketCatalog {
         }
         Optional<BucketRecord> whole = BucketRecord.of(value);
         Optional<BucketRecord> brief = whole.map(BucketRecord::brief);
-        Cached now = new Cached(
-                brief, brief.equals(whole), value.time(), atNanos, node.loop().nanoTime());
+        Cached now = new Cached(brief, brief.equals(whole), value.time(), atNanos, loop.nanoTime());
         if (now.isWhole()) {
             largeRecords.invalidate(bucket);
         } else {
@@ -218,16 +232,16 @@ final class BucketCatalog {
     }
 
     private long longAgo() {
-        return node.loop().nanoTime() - CACHE_TIME.toNanos();
+        return loop.nanoTime() - CACHE_TIME.toNanos();
     }
 
     /** Local reads and fast writes need the bucket even after a restart within a partition. */
     private void persist(String bucket, byte[] record) {
         String name = SETTING + bucket;
-        node.store()
+        disk.store()
                 .read(tables -> Arrays.equals(tables.setting(name).orElse(new byte[0]), record))
                 .thenCompose(
-                        same -> same ? completedFuture(null) : node.write(tables -> tables.putSetting(name, record)))
+                        same -> same ? completedFuture(null) : disk.write(tables -> tables.putSetting(name, record)))
                 .exceptionally(failure -> {
                     log.info("bucket {} cannot be stored for the next start: {}", bucket, failure.toString());
                     return null;

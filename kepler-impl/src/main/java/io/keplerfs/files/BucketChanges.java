@@ -180,11 +180,7 @@ final class BucketChanges {
         if (spread.contains(name) && buckets.known(name).keepsVersions()) {
             return completedFuture(null);
         }
-        return commit(
-                        name,
-                        () -> node.newId()
-                                .thenCompose(unused -> committer.commit(
-                                        BucketRecord.registerOf(name), unused, current -> new Keep(), TIMEOUT)))
+        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), current -> new Keep(), TIMEOUT))
                 .thenCompose(value -> BucketRecord.of(value)
                                 .filter(BucketRecord::keepsVersions)
                                 .isPresent()
@@ -215,9 +211,10 @@ final class BucketChanges {
 
     private CompletableFuture<Optional<String>> anyKey(String name) {
         return buckets.require(name, TIMEOUT)
-                .thenCompose(record -> node.list(name, record.shards(), new Fold("", ""), "", 1, false, TIMEOUT))
+                .thenCompose(record ->
+                        node.registerReader().list(name, record.shards(), new Fold("", ""), "", 1, false, TIMEOUT))
                 .thenCompose(found -> found.entries().isEmpty()
-                        ? node.read(tables -> undelivered(tables, name))
+                        ? node.disk().read(tables -> undelivered(tables, name))
                         : completedFuture(Optional.of(found.entries().get(0).key())));
     }
 

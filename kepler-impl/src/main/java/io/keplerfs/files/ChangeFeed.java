@@ -8,9 +8,11 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.ChangeBatch;
 import io.keplerfs.register.ChangeCursor;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.Registers;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.VersionId;
@@ -27,16 +29,16 @@ import java.util.concurrent.ConcurrentHashMap;
  * Makes the pages of a bucket's change feed. The owners tell which keys have changed. A linearizable read of each key tells its
  * version, so versions come in order, and a write that came to nothing never shows. Thread-safe.
  */
-record ChangeFeed(NodeContext node, BucketCatalog buckets, Lister lister) {
+record ChangeFeed(Loop loop, Registers registers, Duration cursorLife, BucketCatalog buckets, Lister lister) {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
     CompletableFuture<ChangePage> page(String bucket, Optional<String> text) throws InvalidRequestException {
         Optional<ChangeCursor> cursor =
                 text.isPresent() ? Optional.of(ChangeCursor.parse(bucket, text.get())) : Optional.empty();
         return buckets.require(bucket, TIMEOUT)
-                .thenCompose(record -> node.registers().changes(bucket, record.shards(), cursor, TIMEOUT))
+                .thenCompose(record -> registers.changes(bucket, record.shards(), cursor, TIMEOUT))
                 .thenCompose(batch -> {
-                    long oldest = node.nowMillis() - node.limits().cursorLife().toMillis();
+                    long oldest = loop.time().millis() - cursorLife.toMillis();
                     Optional<String> problem = batch.whyUnusable(StampedRegister.stampAt(oldest));
                     if (problem.isPresent()) {
                         return failedFuture(new PreconditionFailedException("the change feed of " + bucket
@@ -50,7 +52,7 @@ record ChangeFeed(NodeContext node, BucketCatalog buckets, Lister lister) {
         Map<RegisterKey, Newest> values = new ConcurrentHashMap<>();
         return Futures.all(
                         batch.changed().entrySet(),
-                        seen -> node.registers()
+                        seen -> registers
                                 .readSettled(seen.getKey(), seen.getValue(), TIMEOUT)
                                 .thenAccept(value -> values.put(seen.getKey(), Newest.of(value))))
                 .thenApply(all -> page(bucket, batch, values));

@@ -35,6 +35,10 @@ public final class ChunkBufferPool {
                 "no chunk buffer became free: too many uploads run on this node, its peers are too slow, or its disk has no room for slow uploads");
     }
 
+    int sizeBytes() {
+        return sizeBytes;
+    }
+
     Path directory() {
         return directory;
     }

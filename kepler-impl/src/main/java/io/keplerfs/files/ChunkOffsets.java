@@ -6,13 +6,13 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.google.common.collect.Iterables;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.ring.Ring;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.values.Priority;
 import io.keplerfs.view.Ownership;
-import io.keplerfs.wire.LentBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * index chunks, which are fetched as needed. Futures fail like the read of a chunk. Not thread-safe.
  */
 final class ChunkOffsets {
-    private final NodeContext node;
+    private final ChunkReader reader;
     private final List<ChunkPage> pages;
     private final Pin pin;
     private final GetOptions options;
@@ -44,8 +44,8 @@ final class ChunkOffsets {
 
     private record OpenPage(ChunkPage page, CompletableFuture<LongFunction<Placed>> finder) {}
 
-    ChunkOffsets(NodeContext node, Manifest manifest, Pin pin, GetOptions options) {
-        this.node = node;
+    ChunkOffsets(ChunkReader reader, Manifest manifest, Pin pin, GetOptions options) {
+        this.reader = reader;
         this.pages = ChunkPage.of(manifest);
         this.pin = pin;
         this.options = options;
@@ -57,9 +57,7 @@ final class ChunkOffsets {
 
     CompletableFuture<List<ChunkRef>> chunksOf(ChunkPage page) {
         return page.index()
-                .map(index -> node.readChunk(index, pin, 0, index.sizeBytes(), true, options.timeout())
-                        .thenApply(LentBuffer::copyAndRelease)
-                        .thenApply(page.decoder()))
+                .map(index -> reader.readWhole(index, pin, options.timeout()).thenApply(page.decoder()))
                 .orElseGet(() -> completedFuture(page.chunksInManifest()));
     }
 
@@ -122,7 +120,8 @@ final class ChunkOffsets {
                 .toList();
         long skipped = needed.isEmpty() ? 0 : from - needed.get(0).firstChunk();
         List<ChunkRef> found = new ArrayList<>();
-        return node.forEach(needed, page -> chunksOf(page).thenAccept(found::addAll))
+        return reader.loop()
+                .forEach(needed, page -> chunksOf(page).thenAccept(found::addAll))
                 .thenApply(done -> found.stream().skip(skipped).limit(limit).toList());
     }
 
@@ -145,24 +144,23 @@ final class ChunkOffsets {
 
     /** Passes on all chunks that the file needs, index chunks included, some at a time. The step runs on the loop. */
     CompletableFuture<Void> forAll(Function<List<ChunkRef>, CompletableFuture<?>> step) {
-        return node.forEach(
-                IntStream.range(0, parts()).boxed().toList(),
-                part -> node.loop().onLoop(part(part)).thenCompose(step::apply));
+        return reader.loop()
+                .forEach(
+                        IntStream.range(0, parts()).boxed().toList(),
+                        part -> reader.loop().onLoop(part(part)).thenCompose(step::apply));
     }
 
     /** Passes on hints that bring every chunk to all its owners, some at a time. An owner that has the chunk refuses the copy. */
     CompletableFuture<Void> hintAll(
+            ChunkHandoff handoff,
             Ownership ownership,
             Priority priority,
             String reason,
             Function<List<QueueRow>, CompletableFuture<?>> queue) {
         Ring ring = ownership.newest().ring();
-        return forAll(chunks ->
-                queue.apply(chunks.stream()
-                        .flatMap(chunk -> node
-                                .chunkHandoff()
-                                .hints(chunk, pin, ring.owners(ring.partitionOf(chunk.id())), priority, reason)
-                                .stream())
-                        .toList()));
+        return forAll(chunks -> queue.apply(chunks.stream()
+                .flatMap(chunk ->
+                        handoff.hints(chunk, pin, ring.owners(ring.partitionOf(chunk.id())), priority, reason).stream())
+                .toList()));
     }
 }

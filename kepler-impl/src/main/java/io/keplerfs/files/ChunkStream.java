@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.Waiting;
+import io.keplerfs.loop.Loop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 final class ChunkStream extends InputStream implements ReadableByteChannel {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    private final NodeContext node;
+    private final Loop loop;
+    private final ApplicationCalls calls;
 
     /** The lock is held for a copy in memory at most, never while the caller waits. */
     @GuardedBy("this")
@@ -45,8 +47,9 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     private final long end;
 
     /** @param reader reads from {@code offset} up to {@code end} */
-    ChunkStream(NodeContext node, FileRangeReader reader, long offset, long end) {
-        this.node = node;
+    ChunkStream(Loop loop, ApplicationCalls calls, FileRangeReader reader, long offset, long end) {
+        this.loop = loop;
+        this.calls = calls;
         this.reader = reader;
         this.nextOffset = offset;
         this.end = end;
@@ -67,7 +70,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     /** Lets the gateway copy from a chunk to the buffer of a socket, without an array in between. */
     @Override
     public int read(ByteBuffer target) throws IOException {
-        return node.calls().carryOn(node.calls().reading(), () -> readPiece(target));
+        return calls.carryOn(calls.reading(), () -> readPiece(target));
     }
 
     @Override
@@ -117,7 +120,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
         broken = false;
         current = closed ? NOTHING : piece;
         long number = pieces;
-        node.loop().schedule(FileRangeReader.LONGEST_HOLD, () -> giveBack(number));
+        loop.schedule(FileRangeReader.LONGEST_HOLD, () -> giveBack(number));
     }
 
     /** Does nothing if the caller has gone on to another piece. */

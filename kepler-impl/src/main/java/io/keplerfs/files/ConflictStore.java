@@ -37,7 +37,11 @@ import org.slf4j.LoggerFactory;
  * @param events told of every conflict that this node stores, on any thread. It must not block
  */
 record ConflictStore(
-        NodeContext node, CurrentVersionReader versions, ManifestCommitter committer, Consumer<KeplerEvent> events) {
+        NodeContext node,
+        RegisterReader reader,
+        CurrentVersionReader versions,
+        ManifestCommitter committer,
+        Consumer<KeplerEvent> events) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** Longest time between two sweeps, each a local scan. A conflict may outlive its retention by this. */
     private static final Duration LONGEST_SWEEP = Duration.ofMinutes(10);
@@ -49,7 +53,7 @@ record ConflictStore(
     void start() {
         node.loop()
                 .elapsed(Comparators.min(node.limits().conflictRetention(), LONGEST_SWEEP))
-                .thenCompose(due -> node.forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired)))
+                .thenCompose(due -> node.disk().forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired)))
                 .whenComplete((swept, failure) -> start());
     }
 
@@ -60,7 +64,8 @@ record ConflictStore(
                 current.isNone() ? new ChangeFunction.Write(record.toBytes(), false) : new ChangeFunction.Keep();
         RegisterKey register = ConflictRecord.registerOf(file, record.loser().id());
         String name = ManifestCommitter.name(file);
-        return node.newId()
+        return committer
+                .newId()
                 .thenCompose(id -> committer
                         .commit(register, id, change, TIMEOUT)
                         .thenAccept(done -> {
@@ -92,7 +97,7 @@ record ConflictStore(
     }
 
     private CompletableFuture<Boolean> keepsUpload(String prefix, String after, VersionId upload) {
-        return node.listRecords(CONFLICTS, prefix, after, PAGE, TIMEOUT).thenCompose(page -> {
+        return reader.listRecords(CONFLICTS, prefix, after, PAGE, TIMEOUT).thenCompose(page -> {
             boolean found = page.entries().stream()
                     .map(entry -> ConflictRecord.fromBytes(entry.value().payload()))
                     .anyMatch(conflict -> Manifest.isOf(conflict.loser(), upload));
@@ -122,7 +127,7 @@ record ConflictStore(
         String after = options.after().map(last -> prefix + last).orElse("");
         String keys = prefix + options.prefix();
         int limit = Math.min(options.pageSize(), Lister.BATCH);
-        return node.listRecords(CONFLICTS, keys, after, limit, PutOptions.DEFAULT_TIMEOUT)
+        return reader.listRecords(CONFLICTS, keys, after, limit, PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(page -> page(prefix, page));
     }
 
@@ -158,7 +163,7 @@ record ConflictStore(
     }
 
     CompletableFuture<Boolean> drop(String bucket, String key, VersionId loser) {
-        return node.newId().thenCompose(id -> drop(bucket, key, loser, id));
+        return committer.newId().thenCompose(id -> drop(bucket, key, loser, id));
     }
 
     /**

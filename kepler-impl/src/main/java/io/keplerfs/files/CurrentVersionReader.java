@@ -3,17 +3,24 @@ package io.keplerfs.files;
 import io.keplerfs.Consistency;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.Registers;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads the current version of a register. Thread-safe. */
 record CurrentVersionReader(
-        NodeContext node, ManifestCatchUp manifestCatchUp, SeenVersions seen, HistoryReader history) {
+        Views views,
+        Registers registers,
+        LocalDisk disk,
+        ManifestCatchUp manifestCatchUp,
+        SeenVersions seen,
+        HistoryReader history) {
 
     CompletableFuture<RegisterValue> read(RegisterKey key, Consistency consistency, Duration timeout) {
         return consistency == Consistency.LOCAL ? local(key) : newest(key, timeout);
@@ -21,11 +28,11 @@ record CurrentVersionReader(
 
     /** The newest version that a quorum knows. Linearizable. Fails with {@link UnavailableException}. */
     CompletableFuture<RegisterValue> newest(RegisterKey key, Duration timeout) {
-        return node.ownership(timeout)
-                .thenCompose(ready -> node.registers().read(key, timeout))
+        return views.awaitOwnership(timeout)
+                .thenCompose(ready -> registers.read(key, timeout))
                 .thenCompose(found -> {
-                    if (found.value().absent() && node.views().former().isHandingOver()) {
-                        return CompletableFuture.failedFuture(NodeContext.arriving());
+                    if (found.value().absent() && views.former().isHandingOver()) {
+                        return CompletableFuture.failedFuture(RegisterReader.arriving());
                     }
                     manifestCatchUp.hint(key, found.behind(), "read repair");
                     seen.note(key, found.value());
@@ -38,7 +45,7 @@ record CurrentVersionReader(
      * node that has missed the change may still show it.
      */
     CompletableFuture<?> requireKept(RegisterKey key, VersionId version, Duration timeout) {
-        return node.read(tables -> pendingWrite(tables, key, version).isPresent())
+        return disk.read(tables -> pendingWrite(tables, key, version).isPresent())
                 .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
                 .thenCompose(current -> find(key, current, Optional.of(version)))
                 .thenCompose(kept -> kept.isPresent()
@@ -62,7 +69,7 @@ record CurrentVersionReader(
 
     /** The newest version that this node has, as an owner or as a pending write. */
     CompletableFuture<RegisterValue> local(RegisterKey key) {
-        return node.read(tables -> localValue(tables, key));
+        return disk.read(tables -> localValue(tables, key));
     }
 
     static Optional<PendingWriteRow> pendingWrite(Store.Snapshot tables, RegisterKey key, VersionId version) {

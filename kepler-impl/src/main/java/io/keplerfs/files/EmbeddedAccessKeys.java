@@ -21,6 +21,7 @@ import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.Secrets;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.view.Views;
 import io.keplerfs.wire.MalformedMessageException;
 import java.net.URI;
 import java.time.Duration;
@@ -35,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stores each access key in a register, which is replicated and repaired like those of buckets. Thread-safe. */
-record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Signer links, AsyncCalls calls)
+record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer links, AsyncCalls calls)
         implements AccessKeys, Waiting.Direct<AccessKeys> {
 
     /** Every node keeps all keys in memory. Creations at the same moment can exceed this by a few. */
@@ -49,28 +50,25 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     @Override
     public AccessKeys direct() {
-        return new EmbeddedAccessKeys(node, services, links, calls.direct());
+        return new EmbeddedAccessKeys(views, services, links, calls.direct());
     }
 
     @Override
     public CompletableFuture<Created> createAsync(AccessKeyOptions options) {
-        return calls.write(
-                node.newId(),
-                version -> CompletableFuture.supplyAsync(() -> randomKey(options), node.loop()::execute)
-                        .thenCompose(fresh ->
-                                add(fresh, options, version).thenApply(key -> new Created(key, fresh.secret()))));
+        return calls.write(version -> CompletableFuture.supplyAsync(() -> randomKey(options), services.loop::execute)
+                .thenCompose(fresh -> add(fresh, options, version).thenApply(key -> new Created(key, fresh.secret()))));
     }
 
     /** Called on the loop, which owns the random source. */
     private StoredKey randomKey(AccessKeyOptions options) {
-        RandomGenerator random = node.loop().random();
+        RandomGenerator random = services.loop.random();
         return StoredKey.create(
                 Secrets.random(random).substring(0, ID_CHARACTERS), Secrets.random(random), options, now());
     }
 
     @Override
     public CompletableFuture<AccessKey> importKeyAsync(String id, String secret, AccessKeyOptions options) {
-        return calls.write(node.newId(), version -> {
+        return calls.write(version -> {
             StoredKey.checkId(id);
             if (!secret.matches("[!-~]{16,128}")) {
                 throw new InvalidRequestException(
@@ -114,17 +112,21 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
 
     /** Reads all keys with their secrets. A key that this version cannot read is left out, so that the others still work. */
     CompletableFuture<List<StoredKey>> stored(Duration timeout) {
-        return node.listAll(BucketRecord.KEYS, entry -> entry, timeout).thenApply(entries -> {
-            List<StoredKey> keys = new ArrayList<>();
-            for (ListResult.Entry entry : entries) {
-                try {
-                    keys.add(StoredKey.fromBytes(entry.key(), entry.value().payload()));
-                } catch (MalformedMessageException unreadable) {
-                    log.warn("access key {} cannot be read and is refused: {}", entry.key(), unreadable.getMessage());
-                }
+        return services.registerReader
+                .listAll(BucketRecord.KEYS, entry -> entry, timeout)
+                .thenApply(EmbeddedAccessKeys::readable);
+    }
+
+    private static List<StoredKey> readable(List<ListResult.Entry> entries) {
+        List<StoredKey> keys = new ArrayList<>();
+        for (ListResult.Entry entry : entries) {
+            try {
+                keys.add(StoredKey.fromBytes(entry.key(), entry.value().payload()));
+            } catch (MalformedMessageException unreadable) {
+                log.warn("access key {} cannot be read and is refused: {}", entry.key(), unreadable.getMessage());
             }
-            return keys;
-        });
+        }
+        return keys;
     }
 
     @Override
@@ -140,16 +142,13 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
         ChangeFunction change = current -> new ChangeFunction.Write(
                 StoredKey.fromBytes(id, current.payload()).with(changes).toBytes(), false);
         return calls.write(
-                node.newId(),
                 version -> commitIfPresent(id, version, change).thenCompose(done -> keyOf(id, done.value())));
     }
 
     @Override
     public CompletableFuture<Void> removeAsync(String id) {
-        return calls.write(
-                node.newId(),
-                version -> commitIfPresent(id, version, ChangeFunction.toTombstone(new byte[0]))
-                        .thenAccept(done -> {}));
+        return calls.write(version -> commitIfPresent(id, version, ChangeFunction.toTombstone(new byte[0]))
+                .thenAccept(done -> {}));
     }
 
     @Override
@@ -157,7 +156,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
             String bucket, String key, Optional<VersionId> version, Duration lifetime) {
         return calls.read(() -> {
             NameRules.checkFile(bucket, key);
-            return node.ownership(TIMEOUT).thenApply(joined -> {
+            return views.awaitOwnership(TIMEOUT).thenApply(joined -> {
                 try {
                     return links.sign(bucket, key, version, lifetime);
                 } catch (KeplerException refused) {
@@ -182,7 +181,7 @@ record EmbeddedAccessKeys(NodeContext node, FileServices services, SignedLink.Si
     }
 
     private Instant now() {
-        return Instant.ofEpochMilli(node.loop().wallMillis());
+        return Instant.ofEpochMilli(services.loop.wallMillis());
     }
 
     private static RegisterKey registerOf(String id) {

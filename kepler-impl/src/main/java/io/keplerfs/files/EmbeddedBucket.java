@@ -27,17 +27,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves a bucket from this node. Thread-safe. */
-record EmbeddedBucket(String name, NodeContext node, FileServices services, AsyncCalls async)
-        implements Bucket, Waiting.Direct<Bucket> {
+record EmbeddedBucket(String name, FileServices services, AsyncCalls async) implements Bucket, Waiting.Direct<Bucket> {
 
     @Override
     public Bucket direct() {
-        return new EmbeddedBucket(name, node, services, async.direct());
+        return new EmbeddedBucket(name, services, async.direct());
     }
 
     @Override
     public FileInfo put(String key, InputStream content, PutOptions options) throws IOException {
-        return streams().onCaller(name + "/" + key, content, options, putOf(key, options));
+        return services.streams(async).onCaller(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -53,7 +52,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options) {
-        return streams().onWorker(name + "/" + key, content, options, putOf(key, options));
+        return services.streams(async).onWorker(name + "/" + key, content, options, putOf(key, options));
     }
 
     @Override
@@ -62,13 +61,11 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
         if (options.progress() != ProgressListener.NONE || options.notesAtEnd().isPresent()) {
             return putAsync(key, new ByteArrayInputStream(content), withTotal(options, content.length));
         }
-        if (content.length > node.limits().inlineLimitBytes()) {
-            // Reading an array never blocks, so any number of these puts can wait for their turn.
-            InputStream stream = new ByteArrayInputStream(content);
-            return streams().on(node.workers().hashing(), name + "/" + key, stream, options, putOf(key, options));
+        if (content.length > services.writer.inlineLimitBytes()) {
+            return services.streams(async).ofArray(name + "/" + key, content, options, putOf(key, options));
         }
         return async.write(
-                services.writer.version(options.version()),
+                options.version(),
                 version -> watched("put", key, () -> {
                     check(key, options);
                     return services.writer.putInline(name, key, content, options, version);
@@ -77,11 +74,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     private <T> CompletableFuture<T> watched(String call, String key, AsyncCalls.Call<T> work)
             throws InvalidRequestException {
-        return node.calls().watched(call, name, key, work);
-    }
-
-    private StreamCalls streams() {
-        return new StreamCalls(node, async, services.workerUploadPermits);
+        return async.running().watched(call, name, key, work);
     }
 
     private StreamCalls.Put<FileInfo> putOf(String key, PutOptions options) {
@@ -95,7 +88,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         List<Piece> fixed = List.copyOf(pieces);
         return async.write(
-                services.writer.version(options.version()),
+                options.version(),
                 version -> watched("join", key, () -> {
                     FileJoiner.refuseFast(options);
                     check(key, options);
@@ -107,7 +100,7 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public PartUploads partUploads() {
-        return new EmbeddedPartUploads(name, node, services, async.ordinary());
+        return new EmbeddedPartUploads(name, services, async.ordinary());
     }
 
     /** A stream does not tell its length, but the progress function should hear it. */
@@ -136,14 +129,15 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
         return async.read(() -> watched("get", key, () -> {
             NameRules.checkFile(name, key);
-            return new FileGet(node, services, async, options).run(name, key, Optional.empty());
+            return new FileGet(services.buckets, services.versions, services.chunks, async, options)
+                    .run(name, key, Optional.empty());
         }));
     }
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
         return async.write(
-                services.writer.version(options.version()),
+                options.version(),
                 version -> watched("delete", key, () -> {
                     NameRules.checkFile(name, key);
                     refuseFastConditions(options.durability(), WriteCondition.of(options));
@@ -161,12 +155,12 @@ record EmbeddedBucket(String name, NodeContext node, FileServices services, Asyn
 
     @Override
     public Versions versions() {
-        return new EmbeddedVersions(name, node, services, async.ordinary());
+        return new EmbeddedVersions(name, services, async.ordinary());
     }
 
     @Override
     public Conflicts conflicts() {
-        return new EmbeddedConflicts(this, node, services, async.ordinary());
+        return new EmbeddedConflicts(this, services, async.ordinary());
     }
 
     @Override

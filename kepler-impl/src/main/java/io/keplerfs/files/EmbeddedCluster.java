@@ -64,13 +64,13 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
      * @param callbacks completes the futures of the application
      */
     public EmbeddedCluster(
-            NodeContext node, HybridClock clock, ReplacedVersionCleanup cleanup, Admin admin, Executor callbacks) {
+            NodeContext node, HybridClock clock, Admin admin, ApplicationCalls running, Executor callbacks) {
         this(
                 node,
                 new FileServices(node, clock, admin.status::emit, admin.status::peers),
                 admin,
-                new AsyncCalls(node.calls(), callbacks));
-        cleanup.start(node, services);
+                new AsyncCalls(running, node.registers(), callbacks));
+        new ReplacedVersionCleanup.Runner(node, services.buckets, services.historyReader, services.conflicts).start();
     }
 
     private EmbeddedCluster(NodeContext node, FileServices services, Admin admin, AsyncCalls calls) {
@@ -87,13 +87,20 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     /** For the gateway. Its callbacks never block, so they run on the thread that ends the call, often the loop. */
     public EmbeddedCluster forGateway() {
-        return new EmbeddedCluster(node, services, admin, new AsyncCalls(node.calls(), Runnable::run));
+        return new EmbeddedCluster(
+                node, services, admin, new AsyncCalls(calls.running(), node.registers(), Runnable::run));
     }
 
     /** Tells the collector which uploads are still needed. */
     public UploadNeedCheck uploadNeedCheck() {
         return new RegisterUploadNeedCheck(
-                node, services.buckets, services.conflicts, services.uploads, services.historyReader);
+                node.store(),
+                services.registerReader,
+                services.buckets,
+                services.conflicts,
+                services.uploads,
+                services.fastWrites.uploads(),
+                services.historyReader);
     }
 
     /** Tells which references stay on this node even if other nodes have them released. */
@@ -103,34 +110,32 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     /** Tells the repair which chunks a version needs. */
     public VersionChunks versionChunks() {
-        return new ManifestVersionChunks(node, services.historyReader);
+        return new ManifestVersionChunks(services.registerReader, services.chunks, services.historyReader);
     }
 
     /** Starts the work on what earlier runs left. Called once, on the loop. */
     public void start() {
         services.fastWrites.start();
         services.conflicts.start();
-        new PartSweep(node, services.partUploads, services.parts).start();
+        new PartSweep(node.loop(), node.disk(), node.views(), node.rpc(), services.partUploads, services.parts).start();
         services.formerClusterFiles.start();
     }
 
     @Override
     public Bucket bucket(String name) {
-        return new EmbeddedBucket(name, node, services, calls.ordinary());
+        return new EmbeddedBucket(name, services, calls.ordinary());
     }
 
     @Override
     public CompletableFuture<Bucket> createBucketAsync(String name) {
-        return calls.write(
-                node.newId(),
-                write -> services.bucketChanges
-                        .create(name, BucketSettings.DEFAULTS, write)
-                        .thenApply(created -> bucket(name)));
+        return calls.write(write -> services.bucketChanges
+                .create(name, BucketSettings.DEFAULTS, write)
+                .thenApply(created -> bucket(name)));
     }
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        return calls.write(node.newId(), write -> services.bucketChanges.create(name, settings, write));
+        return calls.write(write -> services.bucketChanges.create(name, settings, write));
     }
 
     @Override
@@ -143,13 +148,13 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
-        return calls.write(node.newId(), write -> services.bucketChanges.replaceSettings(seen, settings, write));
+        return calls.write(write -> services.bucketChanges.replaceSettings(seen, settings, write));
     }
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return calls.read(() -> services.lister.inTurn(
-                () -> node.listAll(BucketRecord.BUCKETS, EmbeddedCluster::bucketInfo, PutOptions.DEFAULT_TIMEOUT)));
+        return calls.read(() -> services.lister.inTurn(() -> services.registerReader.listAll(
+                BucketRecord.BUCKETS, EmbeddedCluster::bucketInfo, PutOptions.DEFAULT_TIMEOUT)));
     }
 
     private static BucketInfo bucketInfo(ListResult.Entry entry) {
@@ -158,13 +163,13 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public CompletableFuture<Void> deleteBucketAsync(String name) {
-        return calls.write(node.newId(), version -> {
+        return calls.write(version -> {
             NameRules.checkBucket(name);
             NotFoundException withoutAdvice = new NotFoundException("there is no bucket '" + name + "'");
             return services.bucketChanges
                     .delete(name, version)
-                    .thenCompose(deleted ->
-                            new EmbeddedPartUploads(name, node, services, calls).abortAll(ListOptions.prefix("")))
+                    .thenCompose(
+                            deleted -> new EmbeddedPartUploads(name, services, calls).abortAll(ListOptions.prefix("")))
                     .exceptionallyCompose(Futures.translate(NotFoundException.class, missing -> withoutAdvice));
         });
     }
@@ -222,7 +227,7 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public ClusterViews views() {
-        return new EmbeddedClusterViews(admin.views, node, calls.ordinary());
+        return new EmbeddedClusterViews(admin.views, calls.ordinary());
     }
 
     @Override
@@ -232,12 +237,12 @@ public final class EmbeddedCluster implements KeplerCluster, ClusterAdmin, Waiti
 
     @Override
     public AccessKeys accessKeys() {
-        return new EmbeddedAccessKeys(node, services, admin.links, calls.ordinary());
+        return new EmbeddedAccessKeys(node.views(), services, admin.links, calls.ordinary());
     }
 
     /** Reads all access keys with their secrets, for the gateway. */
     public CompletableFuture<List<StoredKey>> storedKeys(Duration timeout) {
-        return new EmbeddedAccessKeys(node, services, admin.links, calls).stored(timeout);
+        return new EmbeddedAccessKeys(node.views(), services, admin.links, calls).stored(timeout);
     }
 
     /** Does nothing: the node is closed, not its cluster. */

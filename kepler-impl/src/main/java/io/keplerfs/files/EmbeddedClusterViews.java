@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the views of the cluster to the application of this node. Running calls end when the node closes. Thread-safe. */
-record EmbeddedClusterViews(ClusterViews views, NodeContext context, AsyncCalls calls)
+record EmbeddedClusterViews(ClusterViews views, AsyncCalls calls)
         implements ClusterViews, Waiting.Direct<ClusterViews> {
     @Override
     public ClusterViews direct() {
-        return new EmbeddedClusterViews(views, context, calls.direct());
+        return new EmbeddedClusterViews(views, calls.direct());
     }
 
     @Override
@@ -22,21 +22,21 @@ record EmbeddedClusterViews(ClusterViews views, NodeContext context, AsyncCalls 
 
     @Override
     public CompletableFuture<Void> drainAsync(NodeId node) {
-        return calls.write(context.newId(), version -> views.drainAsync(node));
+        return calls.write(version -> views.drainAsync(node));
     }
 
     @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
-        return calls.write(context.newId(), version -> views.cancelDrainAsync(node));
+        return calls.write(version -> views.cancelDrainAsync(node));
     }
 
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
-        return calls.write(context.newId(), version -> views.evictAsync(node));
+        return calls.write(version -> views.evictAsync(node));
     }
 
     @Override
     public CompletableFuture<Void> forceAsync(List<NodeId> survivors) {
-        return calls.write(context.newId(), version -> views.forceAsync(survivors));
+        return calls.write(version -> views.forceAsync(survivors));
     }
 }

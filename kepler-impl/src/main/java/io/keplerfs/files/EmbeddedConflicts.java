@@ -18,11 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Serves the conflicts of a bucket from this node. Thread-safe. */
-record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services, AsyncCalls calls)
+record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
         implements Conflicts, Waiting.Direct<Conflicts> {
     @Override
     public Conflicts direct() {
-        return new EmbeddedConflicts(bucket, node, services, calls.direct());
+        return new EmbeddedConflicts(bucket, services, calls.direct());
     }
 
     @Override
@@ -46,16 +46,15 @@ record EmbeddedConflicts(Bucket bucket, NodeContext node, FileServices services,
                 .thenCompose(found -> find.get())
                 .thenApply(record -> {
                     FileInfo info = record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
-                    return new EmbeddedFileSnapshot(node, info, record.manifest(), options, calls, find::get);
+                    return new EmbeddedFileSnapshot(
+                            services.chunks, info, record.manifest(), options, calls, find::get);
                 }));
     }
 
     @Override
     public CompletableFuture<Boolean> dropAsync(String key, VersionId loser) {
-        return calls.write(
-                node.newId(),
-                version -> requireBucket(PutOptions.DEFAULT_TIMEOUT)
-                        .thenCompose(found -> services.conflicts.drop(bucket.name(), key, loser, version)));
+        return calls.write(version -> requireBucket(PutOptions.DEFAULT_TIMEOUT)
+                .thenCompose(found -> services.conflicts.drop(bucket.name(), key, loser, version)));
     }
 
     private CompletableFuture<BucketRecord> requireBucket(Duration timeout) throws InvalidRequestException {

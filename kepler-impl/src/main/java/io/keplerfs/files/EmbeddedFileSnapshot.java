@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
  * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
  */
 public record EmbeddedFileSnapshot(
-        NodeContext node,
+        ChunkReader reader,
         FileInfo info,
         Manifest manifest,
         GetOptions options,
@@ -35,7 +36,8 @@ public record EmbeddedFileSnapshot(
         if (manifest.content() instanceof Manifest.Inline inline) {
             return inline.stream(info, (int) offset, (int) length);
         }
-        return new ChunkStream(node, new FileRangeReader(this, offset, offset + length), offset, offset + length);
+        long end = offset + length;
+        return new ChunkStream(reader.loop(), calls.running(), new FileRangeReader(this, offset, end), offset, end);
     }
 
     @Override
@@ -50,10 +52,10 @@ public record EmbeddedFileSnapshot(
             return inline.read(info, (int) offset, length);
         }
         byte[] target = new byte[length];
-        FileRangeReader reader = new FileRangeReader(this, offset, offset + length);
-        return readRest(reader, ByteBuffer.wrap(target))
+        FileRangeReader range = new FileRangeReader(this, offset, offset + length);
+        return readRest(range, ByteBuffer.wrap(target))
                 .thenApply(read -> target)
-                .whenComplete((bytes, failure) -> reader.close());
+                .whenComplete((bytes, failure) -> range.close());
     }
 
     @Override
@@ -67,13 +69,10 @@ public record EmbeddedFileSnapshot(
                 new ArrayList<>(manifest.content() instanceof Manifest.Joined joined ? joined.segments() : List.of());
         List<Manifest.JoinedTree.Index> indexes =
                 manifest.content() instanceof Manifest.JoinedTree tree ? tree.indexes() : List.of();
-        return node.forEach(
-                        indexes,
-                        index -> node.readChunk(
-                                        index.chunk(), pin(), 0, index.chunk().sizeBytes(), true, options.timeout())
-                                .thenAccept(
-                                        bytes -> found.addAll(Segment.readAll(new WireReader(bytes.copyAndRelease())))))
-                .thenApply(read -> found);
+        Function<Manifest.JoinedTree.Index, CompletableFuture<?>> add =
+                index -> reader.readWhole(index.chunk(), pin(), options.timeout())
+                        .thenAccept(bytes -> found.addAll(Segment.readAll(new WireReader(bytes))));
+        return reader.loop().forEach(indexes, add).thenApply(read -> found);
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */
@@ -101,6 +100,6 @@ public record EmbeddedFileSnapshot(
     }
 
     ChunkOffsets offsets() {
-        return new ChunkOffsets(node, manifest, pin(), options);
+        return new ChunkOffsets(reader, manifest, pin(), options);
     }
 }

@@ -24,13 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Serves one upload in parts from this node. Thread-safe. */
-record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices services, AsyncCalls async)
+record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls async)
         implements PartUpload, Waiting.Direct<PartUpload> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
     @Override
     public PartUpload direct() {
-        return new EmbeddedPartUpload(name, node, services, async.direct());
+        return new EmbeddedPartUpload(name, services, async.direct());
     }
 
     @Override
@@ -56,16 +56,12 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
 
     @Override
     public PartInfo put(int number, InputStream content, PutOptions options) throws IOException {
-        return streams().onCaller(name.toString(), content, options, putOf(number, options));
+        return services.streams(async).onCaller(name.toString(), content, options, putOf(number, options));
     }
 
     @Override
     public CompletableFuture<PartInfo> putAsync(int number, InputStream content, PutOptions options) {
-        return streams().onWorker(name.toString(), content, options, putOf(number, options));
-    }
-
-    private StreamCalls streams() {
-        return new StreamCalls(node, async, services.workerUploadPermits);
+        return services.streams(async).onWorker(name.toString(), content, options, putOf(number, options));
     }
 
     private StreamCalls.Put<PartInfo> putOf(int number, PutOptions options) {
@@ -77,7 +73,7 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
 
     @Override
     public CompletableFuture<PartInfo> joinAsync(int number, Piece piece, PutOptions options) {
-        return async.write(node.newId(), unused -> {
+        return async.write(unused -> {
             check(options);
             NameRules.checkPieces(List.of(piece));
             return services.parts.join(name, number, piece, options);
@@ -87,21 +83,25 @@ record EmbeddedPartUpload(PartUploadName name, NodeContext node, FileServices se
     @Override
     public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
         return async.write(
-                services.writer.version(options.version()),
-                version -> completion(options, version).run(Optional.empty()));
+                options.version(), version -> completion(options, version).run(Optional.empty()));
     }
 
     @Override
     public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
         List<PartChoice> fixed = List.copyOf(parts);
         return async.write(
-                services.writer.version(options.version()),
+                options.version(),
                 version -> completion(options, version).run(Optional.of(PartCompletion.tagsOf(fixed))));
     }
 
     private PartCompletion completion(PutOptions options, VersionId version) throws InvalidRequestException {
         check(options);
-        return new PartCompletion(node, services, name, options.isRetry() ? options : options.withVersion(version));
+        return new PartCompletion(
+                services.parts,
+                services.buckets,
+                services.uploads,
+                name,
+                options.isRetry() ? options : options.withVersion(version));
     }
 
     @Override

@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the uploads in parts of one bucket from this node. Thread-safe. */
-record EmbeddedPartUploads(String bucket, NodeContext node, FileServices services, AsyncCalls async)
+record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls async)
         implements PartUploads, Waiting.Direct<PartUploads> {
     @Override
     public PartUploads direct() {
-        return new EmbeddedPartUploads(bucket, node, services, async.direct());
+        return new EmbeddedPartUploads(bucket, services, async.direct());
     }
 
     @Override
@@ -26,9 +26,9 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
             NameRules.checkDescription(options);
             FileJoiner.refuseFast(options);
             return services.buckets
-                    .require(bucket, options.timeout())
-                    .thenCompose(record -> services.writer.checkConditionEarly(record.registerOf(bucket, key), options))
-                    .thenCompose(holds -> node.newId())
+                    .registerOf(bucket, key, options.timeout())
+                    .thenCompose(register -> services.chunkedPut.checkConditionEarly(register, options))
+                    .thenCompose(holds -> services.committer.newId())
                     .thenCompose(id -> services.partUploads.create(bucket, key, id, layout, options))
                     .thenApply(name -> get(key, name.id()));
         });
@@ -36,7 +36,7 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
 
     @Override
     public EmbeddedPartUpload get(String key, String id) {
-        return new EmbeddedPartUpload(new PartUploadName(bucket, key, id), node, services, async.ordinary());
+        return new EmbeddedPartUpload(new PartUploadName(bucket, key, id), services, async.ordinary());
     }
 
     @Override
@@ -55,7 +55,8 @@ record EmbeddedPartUploads(String bucket, NodeContext node, FileServices service
     /** Aborts the uploads of a deleted bucket. Never fails: an upload that is left expires. */
     CompletableFuture<Void> abortAll(ListOptions from) {
         return page(from)
-                .thenCompose(page -> node.forEach(
+                .thenCompose(page -> services.loop
+                        .forEach(
                                 page.uploads(),
                                 upload -> get(upload.key(), upload.id()).remove())
                         .thenApply(aborted -> page.next()))

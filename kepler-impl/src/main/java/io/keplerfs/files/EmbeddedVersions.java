@@ -30,7 +30,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the versions of a bucket from this node. Thread-safe. */
-record EmbeddedVersions(String bucket, NodeContext node, FileServices services, AsyncCalls calls)
+record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         implements Versions, Waiting.Direct<Versions> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
@@ -39,18 +39,19 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
 
     @Override
     public Versions direct() {
-        return new EmbeddedVersions(bucket, node, services, calls.direct());
+        return new EmbeddedVersions(bucket, services, calls.direct());
     }
 
     @Override
     public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
-        return calls.read(() -> node.calls().watched("list", bucket, options.prefix(), () -> {
+        return calls.read(() -> calls.running().watched("list", bucket, options.prefix(), () -> {
             NameRules.checkBucket(bucket);
             NameRules.checkPrefix(options.prefix());
             return services.buckets
                     .require(bucket, TIMEOUT)
-                    .thenCompose(record -> services.lister.inTurn(
-                            () -> new VersionLister(node, services, bucket, record, options).run(afterVersion)));
+                    .thenCompose(record -> services.lister.inTurn(() -> new VersionLister(
+                                    services.loop, services.registerReader, services.versions, bucket, record, options)
+                            .run(afterVersion)));
         }));
     }
 
@@ -58,9 +59,7 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
         return calls.read(() -> {
             NameRules.checkFile(bucket, key);
-            return services.buckets
-                    .require(bucket, TIMEOUT)
-                    .thenCompose(record -> find(record.registerOf(bucket, key), version));
+            return services.buckets.registerOf(bucket, key, TIMEOUT).thenCompose(register -> find(register, version));
         });
     }
 
@@ -79,31 +78,31 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
-        return calls.read(() -> node.calls().watched("get", bucket, key, () -> {
+        return calls.read(() -> calls.running().watched("get", bucket, key, () -> {
             NameRules.checkFile(bucket, key);
-            return new FileGet(node, services, calls, options).run(bucket, key, Optional.of(version));
+            return new FileGet(services.buckets, services.versions, services.chunks, calls, options)
+                    .run(bucket, key, Optional.of(version));
         }));
     }
 
     @Override
     public CompletableFuture<Optional<FileVersion>> deleteAsync(String key, VersionId version, DeleteOptions options) {
         return calls.write(
-                services.writer.version(options.version()),
-                write -> node.calls().watched("delete", bucket, key, () -> {
+                options.version(),
+                write -> calls.running().watched("delete", bucket, key, () -> {
                     NameRules.checkFile(bucket, key);
                     if (options.durability() == Durability.FAST) {
                         throw new InvalidRequestException(
                                 "the removal of a version cannot be fast. Use durability quorum or all");
                     }
-                    Terms terms =
-                            new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
-                    return services.buckets.require(bucket, options.timeout()).thenCompose(record -> {
-                        Removal removal =
-                                new Removal(new Holds(node.loop(), record.registerOf(bucket, key)), version, options);
-                        return services.historyWriter
-                                .commitInTurn(removal.holds.key(), write, removal, terms)
-                                .thenApply(done -> removal.removed);
-                    });
+                    return services.buckets
+                            .registerOf(bucket, key, options.timeout())
+                            .thenCompose(register -> {
+                                Removal removal = new Removal(new Holds(services.loop, register), version, options);
+                                return services.historyWriter
+                                        .commitInTurn(register, write, removal, Terms.of(options))
+                                        .thenApply(done -> removal.removed);
+                            });
                 }));
     }
 
@@ -154,8 +153,8 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
 
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
-        Terms terms = new Terms(false, Durability.QUORUM, BallotWindow.ANY, TIMEOUT);
-        return calls.write(node.newId(), write -> {
+        Terms terms = Terms.quorum(BallotWindow.ANY, TIMEOUT);
+        return calls.write(write -> {
             NameRules.checkFile(bucket, seen.key());
             NameRules.checkNotes(notes);
             return services.buckets
@@ -163,7 +162,7 @@ record EmbeddedVersions(String bucket, NodeContext node, FileServices services, 
                     .thenCompose(record -> {
                         RegisterKey key = record.registerOf(bucket, seen.key());
                         Annotation edit =
-                                new Annotation(record, new Holds(node.loop(), key), seen, notes, overrideHold);
+                                new Annotation(record, new Holds(services.loop, key), seen, notes, overrideHold);
                         return services.historyWriter.commitInTurn(key, write, edit, terms);
                     })
                     .thenApply(done -> seen.withNotes(notes));

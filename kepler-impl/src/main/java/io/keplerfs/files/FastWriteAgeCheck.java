@@ -1,11 +1,14 @@
 package io.keplerfs.files;
 
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ViewMember;
 import io.keplerfs.view.Views;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -17,7 +20,7 @@ import java.util.Optional;
  * setting "fast writes since"     long since | long stamp     of the first fast write in the membership that began in that epoch
  * </pre>
  */
-record FastWriteAgeCheck(NodeContext node) {
+record FastWriteAgeCheck(Loop loop, Views views, NodeId self, Duration tombstoneRetention) {
     private static final String SETTING = "fast writes since";
 
     private record FirstWrite(long since, long firstStamp) {
@@ -49,18 +52,15 @@ record FastWriteAgeCheck(NodeContext node) {
      * @param since see {@link #since}
      */
     boolean mayHideDelete(Optional<Long> since, RegisterValue written) {
-        return mayHideDelete(node, written.millis()) && (since.isEmpty() || !since.equals(memberSince()));
+        return mayHideDelete(written.millis()) && (since.isEmpty() || !since.equals(memberSince()));
     }
 
     /** Whether a tombstone may have been removed that was written after this time. */
-    static boolean mayHideDelete(NodeContext node, long millis) {
-        return node.nowMillis() - millis > node.limits().tombstoneRetention().toMillis() / 2;
+    boolean mayHideDelete(long millis) {
+        return loop.time().millis() - millis > tombstoneRetention.toMillis() / 2;
     }
 
     private Optional<Long> memberSince() {
-        return node.views()
-                .ownership()
-                .flatMap(known -> known.member(node.rpc().self()))
-                .map(ViewMember::joinedEpoch);
+        return views.ownership().flatMap(known -> known.member(self)).map(ViewMember::joinedEpoch);
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.register.Registers;
 import io.keplerfs.spi.RegisterKey;
@@ -10,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Finds the versions that a fast write names as its ancestors. Thread-safe. */
-record FastWriteAncestors(NodeContext node, SeenVersions seen) {
+record FastWriteAncestors(Loop loop, SeenVersions seen) {
 
     /** @param isRetry whether the write may have been done before */
     List<RegisterValue.PastWrite> of(Store.Snapshot tables, RegisterKey key, RegisterValue written, boolean isRetry) {
@@ -23,7 +24,7 @@ record FastWriteAncestors(NodeContext node, SeenVersions seen) {
      */
     private long latestKnown(RegisterValue written, boolean isRetry) {
         long latest = Manifest.writtenOf(written).clusterMillis() + (isRetry ? 0 : Registers.NEW.toMillis() / 2);
-        return latest >= node.nowMillis() ? Long.MAX_VALUE : latest;
+        return latest >= loop.time().millis() ? Long.MAX_VALUE : latest;
     }
 
     /** The versions that the writer has probably seen, latest first: the one that this node shows, and those before it. */

@@ -1,10 +1,13 @@
 package io.keplerfs.files;
 
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.replication.UploadRetention;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.view.Views;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -19,11 +22,15 @@ final class FastWriteReferences implements UploadRetention {
     /** Uploads of all pending writes, and perhaps of some delivered ones. {@link #keeps} is quick for all others. */
     private final Set<VersionId> candidates = ConcurrentHashMap.newKeySet();
 
-    private final NodeContext node;
+    private final Loop loop;
+    private final Views views;
+    private final Duration conflictRetention;
     private volatile boolean loaded;
 
-    FastWriteReferences(NodeContext node) {
-        this.node = node;
+    FastWriteReferences(Loop loop, Views views, Duration conflictRetention) {
+        this.loop = loop;
+        this.views = views;
+        this.conflictRetention = conflictRetention;
     }
 
     /** Called in the transaction that stores the pending write. */
@@ -43,7 +50,7 @@ final class FastWriteReferences implements UploadRetention {
 
     @Override
     public boolean keeps(Store.Snapshot tables, VersionId upload) {
-        if (FormerClusterFiles.mayNeed(node, upload)) {
+        if (formerClusterMayNeed(upload)) {
             return true;
         }
         if (loaded && !candidates.contains(upload)) {
@@ -54,6 +61,15 @@ final class FastWriteReferences implements UploadRetention {
             candidates.remove(upload);
         }
         return isPending;
+    }
+
+    /**
+     * Whether a file of a former cluster may need the upload. This node may have the chunks, while another node hands over the
+     * file. So it keeps all uploads of that time for as long as conflicts.
+     */
+    boolean formerClusterMayNeed(VersionId upload) {
+        long began = UploadIdGenerator.beganMillis(upload, loop.time().millis());
+        return views.former().mayNeed(began, conflictRetention);
     }
 
     /** The upload that holds the content of a pending write, if it has chunks. */

@@ -63,10 +63,11 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
         return UploadIdGenerator.next(node.loop(), clock).thenCompose(upload -> {
             Manifest manifest = old.withUpload(upload);
             Pin pin = new Pin(upload, key.bucket(), key.key());
-            ChunkOffsets chunks = new ChunkOffsets(node, manifest, pin, GetOptions.defaults());
-            return node.ownership(TIMEOUT)
-                    .thenCompose(
-                            now -> chunks.hintAll(now, Priority.UNDER_REPLICATED, REASON, hints -> pinAll(pin, hints)))
+            ChunkOffsets chunks = new ChunkOffsets(node.chunkReader(), manifest, pin, GetOptions.defaults());
+            return node.views()
+                    .awaitOwnership(TIMEOUT)
+                    .thenCompose(now -> chunks.hintAll(
+                            node.chunkHandoff(), now, Priority.UNDER_REPLICATED, REASON, hints -> pinAll(pin, hints)))
                     .thenApply(pinned -> manifest);
         });
     }
@@ -76,9 +77,10 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
      * of old references releases them.
      */
     private CompletableFuture<Void> pinAll(Pin pin, List<QueueRow> hints) {
-        return node.forEach(
-                Lists.partition(hints, ReplicationQueue.ADDED_TOGETHER),
-                some -> node.write(tables -> pin(tables, pin, some)));
+        return node.loop()
+                .forEach(
+                        Lists.partition(hints, ReplicationQueue.ADDED_TOGETHER),
+                        some -> node.disk().write(tables -> pin(tables, pin, some)));
     }
 
     private static void pin(Store.Transaction tables, Pin pin, List<QueueRow> hints) {

@@ -95,10 +95,10 @@ final class FastWrites {
             Optional<Long> since,
             Optional<FormerClusterRules> former,
             boolean firstTry) {
-        static Attempt of(NodeContext node, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
+        static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
             RegisterValue value = RegisterValue.decode(pending.value());
             Optional<Long> since = FastWriteAgeCheck.since(tables, value);
-            return new Attempt(pending, value, since, FormerClusterRules.of(node, tables, value), task.attempts() == 0);
+            return new Attempt(pending, value, since, FormerClusterRules.of(ages, tables, value), task.attempts() == 0);
         }
 
         Attempt reuploaded(PendingWriteRow row) {
@@ -115,9 +115,11 @@ final class FastWrites {
         this.histories = histories;
         this.node = node;
         this.clock = clock;
-        this.uploads = new FastWriteReferences(node);
+        this.uploads =
+                new FastWriteReferences(node.loop(), node.views(), node.limits().conflictRetention());
         this.reupload = new FastWriteReupload(node, clock, uploads);
-        this.membershipCheck = new FastWriteAgeCheck(node);
+        this.membershipCheck = new FastWriteAgeCheck(
+                node.loop(), node.views(), node.rpc().self(), node.limits().tombstoneRetention());
         this.conflicts = conflicts;
         this.seen = seen;
         this.takenJustNow = Collections.newSetFromMap(CacheBuilder.newBuilder()
@@ -136,6 +138,10 @@ final class FastWrites {
     /** The uploads that pending writes need on this node. */
     FastWriteReferences uploads() {
         return uploads;
+    }
+
+    FastWriteAgeCheck ageCheck() {
+        return membershipCheck;
     }
 
     /** Queues every pending write of earlier runs, even if its task was lost. Thread-safe. Called once. */
@@ -176,7 +182,7 @@ final class FastWrites {
                 RegisterValue unrelated =
                         new RegisterValue(version, ballot.time(), List.of(), 0, write.tombstone(), write.payload());
                 List<RegisterValue.PastWrite> known =
-                        new FastWriteAncestors(node, seen).of(tables, key, unrelated, isRetry);
+                        new FastWriteAncestors(node.loop(), seen).of(tables, key, unrelated, isRetry);
                 RegisterValue value =
                         new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
                 removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
@@ -187,7 +193,9 @@ final class FastWrites {
                 more.accept(tables);
                 return value;
             });
-            node.ifDiskHangs(stored, () -> stored.completeExceptionally(new IOException("its disk does not answer")));
+            node.disk()
+                    .ifDiskHangs(
+                            stored, () -> stored.completeExceptionally(new IOException("its disk does not answer")));
             return stored.exceptionallyCompose(
                             failure -> failedFuture(mayBeStored(version, CompletionFailures.unwrap(failure))))
                     .whenComplete((durable, failure) -> node.queue().wakeUp());
@@ -222,7 +230,7 @@ final class FastWrites {
         if (!keysWithPending.contains(key)) {
             return completedFuture(null);
         }
-        CompletableFuture<Void> removed = node.write(tables -> {
+        CompletableFuture<Void> removed = node.disk().write(tables -> {
             // This node made both ballots, so they tell which write came first.
             removeOverwritten(tables, key, pending -> pending.ballot().time() < newest.time());
             forgetKeyIfIdle(tables, key);
@@ -259,7 +267,7 @@ final class FastWrites {
         VersionId version = id.version();
         return node.store()
                 .read(tables -> CurrentVersionReader.pendingWrite(tables, key, version)
-                        .map(pending -> Attempt.of(node, tables, pending, task)))
+                        .map(pending -> Attempt.of(membershipCheck, tables, pending, task)))
                 .thenCompose(Futures.ifPresent(attempt -> histories
                         .lookUp(key)
                         .thenCompose(known ->
@@ -412,7 +420,8 @@ final class FastWrites {
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {
-        return node.write(tables -> {
+        return node.disk()
+                .write(tables -> {
                     tables.removePendingWrite(pending.key(), pending.id());
                     forgetKeyIfIdle(tables, pending.key());
                 })

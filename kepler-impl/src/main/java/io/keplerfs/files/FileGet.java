@@ -11,7 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** One get of a file, up to the snapshot from which the caller reads. */
-record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOptions options) {
+record FileGet(
+        BucketCatalog buckets,
+        CurrentVersionReader versions,
+        ChunkReader chunks,
+        AsyncCalls async,
+        GetOptions options) {
 
     /**
      * The stages of a get, in order. A small file is complete after them. For each chunk of a larger one, {@link
@@ -20,23 +25,16 @@ record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOpt
      * @param name empty for the current version
      */
     CompletableFuture<FileSnapshot> run(String bucket, String key, Optional<VersionId> name) {
-        return findBucket(bucket)
+        return buckets.require(bucket, options.consistency(), options.timeout())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> readVersion(register, name)
                         .thenCompose(found -> requireFile(register, name, found))
                         .thenApply(version -> openSnapshot(register, version)));
     }
 
-    private CompletableFuture<BucketRecord> findBucket(String bucket) {
-        return options.consistency() == Consistency.LOCAL
-                ? services.buckets.requireLocal(bucket, options.timeout())
-                : services.buckets.require(bucket, options.timeout());
-    }
-
     private CompletableFuture<Optional<StoredVersion>> readVersion(RegisterKey register, Optional<VersionId> name) {
-        return services.versions
-                .read(register, options.consistency(), options.timeout())
-                .thenCompose(value -> services.versions.find(register, value, name));
+        return versions.read(register, options.consistency(), options.timeout())
+                .thenCompose(value -> versions.find(register, value, name));
     }
 
     private CompletableFuture<StoredVersion> requireFile(
@@ -49,8 +47,7 @@ record FileGet(NodeContext node, FileServices services, AsyncCalls async, GetOpt
     }
 
     private FileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
-        Supplier<CompletableFuture<?>> recheck =
-                () -> services.versions.requireKept(register, version.id(), options.timeout());
-        return new EmbeddedFileSnapshot(node, version.info(register), version.manifest(), options, async, recheck);
+        Supplier<CompletableFuture<?>> recheck = () -> versions.requireKept(register, version.id(), options.timeout());
+        return new EmbeddedFileSnapshot(chunks, version.info(register), version.manifest(), options, async, recheck);
     }
 }

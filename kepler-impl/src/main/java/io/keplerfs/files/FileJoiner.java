@@ -13,7 +13,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.files.FileWriter.CommitGate;
+import io.keplerfs.files.ChunkedPut.CommitGate;
 import io.keplerfs.loop.Futures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.WriteFateResult.Fate;
@@ -57,8 +57,8 @@ final class FileJoiner {
     /** @param options with a version id */
     CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
         if (options.notesAtEnd().isPresent()) {
-            return completedFuture(options)
-                    .thenComposeAsync(FileWriter::withLastNotes, node.workers().hashing())
+            return writer.chunkedPut()
+                    .withLastNotesOnWorker(options)
                     .thenCompose(noted -> join(bucket, key, pieces, noted));
         }
         CompletableFuture<FileInfo> written = pieces.size() == 1
@@ -84,7 +84,8 @@ final class FileJoiner {
                             : failedFuture(new UnavailableException(ManifestCommitter.name(source.register())
                                     + " was replaced during the join. Try again"));
                 });
-        return node.forEach(IntStream.range(0, pieces.size()).boxed().toList(), add)
+        return node.loop()
+                .forEach(IntStream.range(0, pieces.size()).boxed().toList(), add)
                 .thenCompose(added -> join.finish());
     }
 
@@ -118,9 +119,12 @@ final class FileJoiner {
             PutOptions options,
             Function<Join, CompletableFuture<Manifest>> build,
             CommitGate gate) {
-        ChunkedPut put = new ChunkedPut(writer, options, gate);
+
         Function<Upload, Join> begin = upload -> new Join(node, versions, upload);
-        return turns.inTurn(node.loop(), options.timeout(), () -> put.run(bucket, key, begin.andThen(build)));
+        return turns.inTurn(
+                node.loop(),
+                options.timeout(),
+                () -> writer.chunkedPut().run(bucket, key, options, begin.andThen(build), gate));
     }
 
     /** The first attempt may have found other versions of the sources than this one. */
@@ -140,26 +144,22 @@ final class FileJoiner {
                 gone.getMessage() + ", but an earlier attempt may have written version " + version
                         + ". Read the target to see what it holds",
                 version);
-        return buckets.require(bucket, options.timeout()).thenCompose(record -> {
-            RegisterKey register = record.registerOf(bucket, key);
-            return node.registers()
-                    .resolve(register, version, BallotWindow.ANY, options.timeout())
-                    .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                    .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
-                            .thenCompose(found -> found.isPresent()
-                                    ? completedFuture(found.get().info(register))
-                                    : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown)));
-        });
+        return buckets.registerOf(bucket, key, options.timeout())
+                .thenCompose(register -> node.registers()
+                        .resolve(register, version, BallotWindow.ANY, options.timeout())
+                        .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                        .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
+                                .thenCompose(found -> found.isPresent()
+                                        ? completedFuture(found.get().info(register))
+                                        : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown))));
     }
 
     /** Reads the version that a piece names. */
     CompletableFuture<StoredRange> find(Piece piece, Duration timeout) {
-        return buckets.require(piece.bucket(), timeout).thenCompose(record -> {
-            RegisterKey register = record.registerOf(piece.bucket(), piece.key());
-            return versions.newest(register, timeout)
-                    .thenCompose(value -> versions.find(register, value, piece.version()))
-                    .thenCompose(found -> range(piece, register, found));
-        });
+        return buckets.registerOf(piece.bucket(), piece.key(), timeout)
+                .thenCompose(register -> versions.newest(register, timeout)
+                        .thenCompose(value -> versions.find(register, value, piece.version()))
+                        .thenCompose(found -> range(piece, register, found)));
     }
 
     private static CompletableFuture<StoredRange> range(

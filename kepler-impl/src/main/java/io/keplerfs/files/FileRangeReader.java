@@ -27,7 +27,7 @@ final class FileRangeReader {
 
     private static final int READ_AHEAD = 3;
 
-    private final NodeContext node;
+    private final ChunkReader chunks;
     private final ChunkOffsets offsets;
     private final EmbeddedFileSnapshot file;
     private final Deque<CompletableFuture<LentBuffer>> inFlight = new ArrayDeque<>();
@@ -42,7 +42,7 @@ final class FileRangeReader {
     /** Reads from {@code offset} up to, but not including, {@code end}. */
     FileRangeReader(EmbeddedFileSnapshot file, long offset, long end) {
         this.file = file;
-        this.node = file.node();
+        this.chunks = file.reader();
         this.offsets = file.offsets();
         this.fetchOffset = offset;
         this.end = end;
@@ -63,7 +63,7 @@ final class FileRangeReader {
         while (inFlight.size() < READ_AHEAD && fetchOffset < end) {
             CompletableFuture<ChunkOffsets.Placed> chunk = offsets.chunkAt(fetchOffset);
             boolean known = chunk.isDone() && !chunk.isCompletedExceptionally();
-            if (known && !isSlow(chunk.join()) && node.limits().readPermits().tryAcquire()) {
+            if (known && !isSlow(chunk.join()) && chunks.readPermits().tryAcquire()) {
                 inFlight.add(fetch(chunk.join(), CompletableFuture.completedFuture(null), Integer.MAX_VALUE));
             } else if (inFlight.isEmpty()) {
                 return known
@@ -81,7 +81,7 @@ final class FileRangeReader {
     /** A slow caller gets whole chunks again when it has read one in small pieces fast enough. */
     private boolean isSlow(ChunkOffsets.Placed chunk) {
         if (slow && fetchOffset == chunk.offset()) {
-            long now = node.loop().nanoTime();
+            long now = chunks.loop().nanoTime();
             slow = now - begunNanos > LONGEST_HOLD.toNanos();
             begunNanos = now;
         }
@@ -101,7 +101,7 @@ final class FileRangeReader {
     void giveBack(long offset) {
         goTo(offset);
         slow = true;
-        begunNanos = node.loop().nanoTime();
+        begunNanos = chunks.loop().nanoTime();
     }
 
     /** Drops all pieces. The next one begins at this offset. */
@@ -122,15 +122,15 @@ final class FileRangeReader {
             if (bytes != null) {
                 bytes.release();
             }
-            node.limits().readPermits().release();
+            chunks.readPermits().release();
         });
     }
 
     /** The permit for a small piece limits the requests to other nodes. It is free again before the caller gets the bytes. */
     private CompletableFuture<ByteBuffer> fetchSmall(ChunkOffsets.Placed chunk) {
-        AsyncSemaphore permits = node.limits().smallReads();
+        AsyncSemaphore permits = chunks.smallReads();
         CompletableFuture<@Nullable Void> permit =
-                permits.acquire(node.loop(), file.options().timeout());
+                permits.acquire(chunks.loop(), file.options().timeout());
         return fetch(chunk, permit, SMALL_BYTES)
                 .thenApply(LentBuffer::bytes)
                 .whenComplete((bytes, failure) -> permit.thenRun(permits::release));
@@ -144,7 +144,7 @@ final class FileRangeReader {
         fetchOffset += length;
         GetOptions options = file.options();
         CompletableFuture<LentBuffer> read = permit.thenCompose(acquired ->
-                node.readChunk(at.chunk(), file.pin(), from, length, options.verifySha256(), options.timeout()));
+                chunks.read(at.chunk(), file.pin(), from, length, options.verifySha256(), options.timeout()));
         return unlessGone(read, file.recheck());
     }
 

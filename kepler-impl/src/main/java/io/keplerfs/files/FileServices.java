@@ -1,8 +1,11 @@
 package io.keplerfs.files;
 
 import io.keplerfs.KeplerEvent;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.HybridClock;
+import io.keplerfs.register.Registers;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.view.Views;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -14,8 +17,12 @@ final class FileServices {
     static final int MOST_WORKER_UPLOADS = 64;
 
     /** One permit per stream that is read on this node's own threads. */
-    final Semaphore workerUploadPermits = new Semaphore(MOST_WORKER_UPLOADS);
+    private final Semaphore workerUploadPermits = new Semaphore(MOST_WORKER_UPLOADS);
 
+    private final NodeContext.Workers workers;
+    final Loop loop;
+    final RegisterReader registerReader;
+    final ChunkReader chunks;
     final CurrentVersionReader versions;
     final BucketCatalog buckets;
     final ManifestCommitter committer;
@@ -25,6 +32,7 @@ final class FileServices {
     final HistoryReader historyReader;
     final HistoryWriter historyWriter;
     final BucketChanges bucketChanges;
+    final ChunkedPut chunkedPut;
     final FileWriter writer;
     final FileJoiner joiner;
     final Lister lister;
@@ -34,25 +42,45 @@ final class FileServices {
     final FormerClusterFiles formerClusterFiles;
 
     FileServices(NodeContext node, HybridClock clock, Consumer<KeplerEvent> events, Supplier<Set<NodeId>> peers) {
-        ManifestCatchUp catchUp = new ManifestCatchUp(node);
-        SeenVersions seen = new SeenVersions();
-        historyReader = new HistoryReader(node);
-        versions = new CurrentVersionReader(node, catchUp, seen, historyReader);
-        buckets = new BucketCatalog(node, versions);
-        committer = new ManifestCommitter(node, catchUp);
-        conflicts = new ConflictStore(node, versions, committer, events);
+        NodeContext.Limits limits = node.limits();
+        Views views = node.views();
+        Registers registers = node.registers();
+        LocalDisk disk = node.disk();
+        workers = node.workers();
+        loop = node.loop();
+        registerReader = node.registerReader();
+        chunks = node.chunkReader();
 
+        ManifestCatchUp catchUp = new ManifestCatchUp(views, registerReader, node.queue());
+        catchUp.start();
+        SeenVersions seen = new SeenVersions();
+        historyReader = new HistoryReader(chunks);
+        versions = new CurrentVersionReader(views, registers, disk, catchUp, seen, historyReader);
+        buckets = new BucketCatalog(loop, disk, versions);
+        lister = new Lister(loop, disk, registerReader, limits.listings(), buckets, versions);
+        changes = new ChangeFeed(loop, registers, limits.cursorLife(), buckets, lister);
+
+        committer = new ManifestCommitter(views, registers, node.rpc(), disk, catchUp);
         uploads = new RunningUploads(node, clock);
-        historyWriter = new HistoryWriter(node, committer, historyReader, uploads);
+        historyWriter = new HistoryWriter(loop, committer, historyReader, uploads);
         bucketChanges = new BucketChanges(node, clock, buckets, committer, peers);
-        fastWrites = new FastWrites(
-                node, clock, conflicts, seen, new HistoryDelivery(buckets, bucketChanges, historyWriter));
-        writer = new FileWriter(node, versions, buckets, uploads, historyWriter, fastWrites);
-        joiner = new FileJoiner(node, versions, buckets, writer);
-        lister = new Lister(node, buckets, versions);
-        changes = new ChangeFeed(node, buckets, lister);
-        partUploads = new PartUploadRecords(node, versions, buckets, committer);
-        parts = new Parts(node, partUploads, writer, joiner, lister);
+
+        conflicts = new ConflictStore(node, registerReader, versions, committer, events);
+        HistoryDelivery histories = new HistoryDelivery(registerReader, buckets, bucketChanges, historyWriter);
+        fastWrites = new FastWrites(node, clock, conflicts, seen, histories);
         formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites, bucketChanges);
+
+        FileCommitter files = new FileCommitter(loop, views, node.rpc().self(), buckets, historyWriter, fastWrites);
+        RoomCheck room = new RoomCheck(node.store(), views, node.rpc());
+        chunkedPut = new ChunkedPut(loop, workers.hashing(), registers, versions, uploads, files);
+        writer = new FileWriter(loop, limits.inlineLimitBytes(), registers, versions, room, chunkedPut, files);
+        joiner = new FileJoiner(node, versions, buckets, writer);
+        partUploads = new PartUploadRecords(
+                loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
+        parts = new Parts(loop, registerReader, partUploads, writer, joiner, lister);
+    }
+
+    StreamCalls streams(AsyncCalls async) {
+        return new StreamCalls(workers, async, workerUploadPermits);
     }
 }

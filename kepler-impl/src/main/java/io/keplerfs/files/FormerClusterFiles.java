@@ -10,7 +10,6 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.view.FormerClusterRows;
 import io.keplerfs.view.FormerClusterRows.Page;
 import io.keplerfs.wire.MalformedMessageException;
@@ -71,15 +70,6 @@ final class FormerClusterFiles {
         this.fastWrites = fastWrites;
     }
 
-    /**
-     * Whether a file of a former cluster may need the upload. This node may have the chunks, while another node hands over the
-     * file. So it keeps all uploads of that time for as long as conflicts. Thread-safe.
-     */
-    static boolean mayNeed(NodeContext node, VersionId upload) {
-        long began = UploadIdGenerator.beganMillis(upload, node.nowMillis());
-        return node.views().former().mayNeed(began, node.limits().conflictRetention());
-    }
-
     /** Hands over one page after another, now and whenever this node has moved to another cluster. Called once, on the loop. */
     void start() {
         node.loop().when(handOverSome(), (more, failure) -> {
@@ -133,7 +123,7 @@ final class FormerClusterFiles {
         page.rows().forEach(row -> clock.observe(row.accepted().time()));
         return beganMillis(page.cluster())
                 .thenCompose(began -> copyRecords(page, began)
-                        .thenCompose(copied -> node.write(tables -> {
+                        .thenCompose(copied -> node.disk().write(tables -> {
                             page.rows().stream()
                                     .filter(row -> !isRecord(row.key()))
                                     .forEach(row -> takeOver(tables, row, began));
@@ -175,7 +165,7 @@ final class FormerClusterFiles {
     /** Copies a conflict or the like, unless this cluster has or had the same record. */
     private CompletableFuture<?> copyRecord(RegisterKey key, RegisterValue value, long beganMillis) {
         if (key.bucket().equals(BucketRecord.KEYS) && !value.isNone()) {
-            return copyAccessKey(key, value, FastWriteAgeCheck.mayHideDelete(node, beganMillis));
+            return copyAccessKey(key, value, fastWrites.ageCheck().mayHideDelete(beganMillis));
         }
         if (key.bucket().equals(BucketRecord.BUCKETS) && !value.absent()) {
             return bucketChanges.takeOver(key.key(), value);
@@ -205,8 +195,6 @@ final class FormerClusterFiles {
 
         ChangeFunction change =
                 current -> current.isNone() ? new ChangeFunction.Write(payload, false) : new ChangeFunction.Keep();
-        return node.newId()
-                .thenCompose(id -> committer.commit(key, id, change, TIMEOUT))
-                .thenApply(done -> done.value());
+        return committer.commit(key, change, TIMEOUT).thenApply(done -> done.value());
     }
 }

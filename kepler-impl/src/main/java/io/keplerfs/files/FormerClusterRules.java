@@ -34,12 +34,12 @@ record FormerClusterRules(long beganMillis, boolean mayHideDelete) {
     }
 
     /** The rules for a pending write. Empty if it was written in the present cluster. */
-    static Optional<FormerClusterRules> of(NodeContext node, Store.Snapshot tables, RegisterValue written) {
+    static Optional<FormerClusterRules> of(FastWriteAgeCheck ages, Store.Snapshot tables, RegisterValue written) {
         return tables.setting(TAKEN_OVER)
                 .map(WireReader::new)
                 .filter(in -> written.time() <= in.int64())
                 .map(WireReader::int64)
-                .map(began -> new FormerClusterRules(began, FastWriteAgeCheck.mayHideDelete(node, began)));
+                .map(began -> new FormerClusterRules(began, ages.mayHideDelete(began)));
     }
 
     /** The same version as a fast write, because a version that it replaces may be kept as a conflict. */

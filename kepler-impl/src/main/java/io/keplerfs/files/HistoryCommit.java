@@ -69,7 +69,7 @@ final class HistoryCommit implements ChangeFunction {
         this.write = write;
         this.edit = edit;
         this.terms = terms;
-        this.begunNanos = writer.node.loop().nanoTime();
+        this.begunNanos = writer.loop.nanoTime();
     }
 
     /** Fails with the public exception type of the outcome. */
@@ -98,7 +98,7 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     private Duration left() {
-        return terms.timeout().minusNanos(writer.node.loop().nanoTime() - begunNanos);
+        return terms.timeout().minusNanos(writer.loop.nanoTime() - begunNanos);
     }
 
     @Override
@@ -138,7 +138,7 @@ final class HistoryCommit implements ChangeFunction {
     private Decision decide(RegisterValue current, History before, History next) {
         OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), edit.token());
         if (next.items().isEmpty()) {
-            return new Write(Manifest.tombstone(token, WriteTime.now(writer.node.loop())), true, token.orElse(0));
+            return new Write(Manifest.tombstone(token, WriteTime.now(writer.loop)), true, token.orElse(0));
         } else if (next.items().get(0) instanceof HistoryPage page) {
             return first(() -> writer.open(key, page, terms.timeout()));
         }

@@ -8,7 +8,8 @@ import io.keplerfs.spi.RegisterKey;
 import java.util.concurrent.CompletableFuture;
 
 /** Delivers those pending writes of {@link FastWrites} that must replace nothing, because their keys keep versions. Thread-safe. */
-record HistoryDelivery(BucketCatalog buckets, BucketChanges bucketChanges, HistoryWriter writer) {
+record HistoryDelivery(
+        RegisterReader reader, BucketCatalog buckets, BucketChanges bucketChanges, HistoryWriter writer) {
 
     /** Reads the record of the bucket if this node's is old, because a fast write never does. Never fails. */
     CompletableFuture<?> lookUp(RegisterKey key) {
@@ -26,6 +27,7 @@ record HistoryDelivery(BucketCatalog buckets, BucketChanges bucketChanges, Histo
         CompletableFuture<?> safe = History.of(written).provesVersioning()
                 ? bucketChanges.awaitVersioning(pending.key().bucket())
                 : completedFuture(null);
-        return safe.thenCompose(known -> new HistoryMerge(writer, reupload, pending.key(), written).run(isFormer));
+        return safe.thenCompose(
+                known -> new HistoryMerge(reader, writer, reupload, pending.key(), written).run(isFormer));
     }
 }

@@ -2,7 +2,6 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.keplerfs.Durability;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.ManifestCommitter.Terms;
@@ -33,7 +32,7 @@ final class HistoryMerge {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final NodeContext node;
+    private final RegisterReader reader;
     private final HistoryWriter writer;
     private final FastWriteReupload reupload;
     private final RegisterKey key;
@@ -42,8 +41,13 @@ final class HistoryMerge {
     /** The last version that was merged. The next one goes behind it. */
     private Optional<VersionId> last = Optional.empty();
 
-    HistoryMerge(HistoryWriter writer, FastWriteReupload reupload, RegisterKey key, RegisterValue written) {
-        this.node = writer.node;
+    HistoryMerge(
+            RegisterReader reader,
+            HistoryWriter writer,
+            FastWriteReupload reupload,
+            RegisterKey key,
+            RegisterValue written) {
+        this.reader = reader;
         this.writer = writer;
         this.reupload = reupload;
         this.key = key;
@@ -52,11 +56,12 @@ final class HistoryMerge {
 
     /** @param isFormer whether it was written in a former cluster */
     CompletableFuture<?> run(boolean isFormer) {
-        return node.readRegister(key).thenApply(ReadResult::value).thenCompose(current -> {
+        return reader.read(key).thenApply(ReadResult::value).thenCompose(current -> {
             if (current.id().equals(written.id()) || current.descendsFrom(written.id())) {
                 return completedFuture(null);
             }
-            return node.forEach(arriving(current, isFormer), this::merge)
+            return writer.loop
+                    .forEach(arriving(current, isFormer), this::merge)
                     .thenCompose(
                             merged -> writer.committer.repeat(key, written.id(), this::recordAsDelivered, TIMEOUT));
         });
@@ -94,13 +99,16 @@ final class HistoryMerge {
 
     private CompletableFuture<Void> merge(List<? extends History.Item> run) {
         if (run.get(0) instanceof HistoryPage page) {
-            return writer.reader.read(key, page).thenCompose(versions -> node.forEach(inRuns(versions), this::merge));
+            return writer.reader
+                    .read(key, page)
+                    .thenCompose(versions -> writer.loop.forEach(inRuns(versions), this::merge));
         }
         List<StoredVersion> versions =
                 run.stream().map(StoredVersion.class::cast).toList();
-        return node.readRegister(key)
+        return reader.read(key)
                 .thenApply(found -> new Addition(History.of(found.value()), last, versions, new LinkedHashMap<>()))
-                .thenCompose(addition -> node.forEach(versions, version -> prepare(addition, version))
+                .thenCompose(addition -> writer.loop
+                        .forEach(versions, version -> prepare(addition, version))
                         .thenCompose(prepared -> addition.lacking.isEmpty() ? completedFuture(null) : commit(addition)))
                 .thenRun(() ->
                         last = Optional.of(versions.get(versions.size() - 1).id()));
@@ -121,8 +129,9 @@ final class HistoryMerge {
     private CompletableFuture<Void> commit(Addition addition) {
         BallotWindow inTime =
                 addition.lacking.values().stream().map(reupload::ballots).reduce(BallotWindow.ANY, BallotWindow::and);
-        Terms terms = new Terms(false, Durability.QUORUM, inTime, TIMEOUT);
-        return node.newId()
+        Terms terms = Terms.quorum(inTime, TIMEOUT);
+        return writer.committer
+                .newId()
                 .thenCompose(write -> writer.commitInTurn(key, write, addition, terms))
                 .thenCompose(done -> {
                     History.of(done.value())
@@ -140,7 +149,7 @@ final class HistoryMerge {
     private ChangeFunction.Decision recordAsDelivered(RegisterValue current) {
         OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), Manifest.tokenOf(written));
         byte[] payload = current.absent()
-                ? Manifest.tombstone(token, WriteTime.now(node.loop()))
+                ? Manifest.tombstone(token, WriteTime.now(writer.loop))
                 : HistoryFormat.toBytes(History.of(current), written.id(), HistoryFormat.intactSince(current));
         return new ChangeFunction.Write(payload, current.absent(), token.orElse(0), written.ancestors());
     }

@@ -22,15 +22,15 @@ final class HistoryReader {
     /** Of the pages as they are stored. The collector asks for one upload after the other, and each search reads the same pages. */
     private static final int CACHED_BYTES = 2 << 20;
 
-    private final NodeContext node;
+    private final ChunkReader chunks;
     private final Cache<ChunkRef, List<StoredVersion>> pages = CacheBuilder.newBuilder()
             .concurrencyLevel(1)
             .maximumWeight(CACHED_BYTES)
             .<ChunkRef, List<StoredVersion>>weigher((chunk, versions) -> chunk.sizeBytes())
             .build();
 
-    HistoryReader(NodeContext node) {
-        this.node = node;
+    HistoryReader(ChunkReader chunks) {
+        this.chunks = chunks;
     }
 
     CompletableFuture<List<StoredVersion>> read(RegisterKey key, HistoryPage page) {
@@ -40,12 +40,11 @@ final class HistoryReader {
             return completedFuture(cached);
         }
         Pin pin = new Pin(page.upload(), key.bucket(), key.key());
-        return node.readChunk(chunk, pin, 0, chunk.sizeBytes(), true, PutOptions.DEFAULT_TIMEOUT)
-                .thenApply(bytes -> {
-                    List<StoredVersion> versions = HistoryFormat.readPage(bytes.copyAndRelease());
-                    pages.put(chunk, versions);
-                    return versions;
-                });
+        return chunks.readWhole(chunk, pin, PutOptions.DEFAULT_TIMEOUT).thenApply(bytes -> {
+            List<StoredVersion> versions = HistoryFormat.readPage(bytes);
+            pages.put(chunk, versions);
+            return versions;
+        });
     }
 
     /** Finds the version or marker of this {@linkplain StoredVersion#isNamed name}. */
@@ -80,6 +79,6 @@ final class HistoryReader {
                 .thenApply(versions -> versions.stream().filter(wanted).findFirst())
                 .thenComposeAsync(
                         found -> found.isPresent() ? completedFuture(found) : search(key, left, wanted),
-                        node.loop()::execute);
+                        chunks.loop()::execute);
     }
 }

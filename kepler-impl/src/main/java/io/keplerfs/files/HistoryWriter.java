@@ -4,12 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.collect.Iterables;
-import io.keplerfs.Durability;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.files.ManifestCommitter.Terms;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
@@ -41,19 +41,19 @@ final class HistoryWriter {
 
     private static final Logger log = LoggerFactory.getLogger(HistoryWriter.class);
 
-    final NodeContext node;
+    final Loop loop;
     final ManifestCommitter committer;
     final HistoryReader reader;
     private final RunningUploads uploads;
 
     private final WriteTurns turns;
 
-    HistoryWriter(NodeContext node, ManifestCommitter committer, HistoryReader reader, RunningUploads uploads) {
-        this.node = node;
+    HistoryWriter(Loop loop, ManifestCommitter committer, HistoryReader reader, RunningUploads uploads) {
+        this.loop = loop;
         this.committer = committer;
         this.reader = reader;
         this.uploads = uploads;
-        this.turns = new WriteTurns(node.loop());
+        this.turns = new WriteTurns(loop);
     }
 
     /** Commits at once. Fails with the public exception type of the outcome. */
@@ -100,9 +100,9 @@ final class HistoryWriter {
         return reader.read(key, page).thenCompose(versions -> {
             HistoryEdit open =
                     (current, history) -> history.items().contains(page) ? history.replace(page, versions) : history;
-            return node.newId()
-                    .thenCompose(write ->
-                            commit(key, write, open, new Terms(false, Durability.QUORUM, BallotWindow.ANY, timeout)));
+            return committer
+                    .newId()
+                    .thenCompose(write -> commit(key, write, open, Terms.quorum(BallotWindow.ANY, timeout)));
         });
     }
 
@@ -156,25 +156,20 @@ final class HistoryWriter {
 
     private CompletableFuture<Void> storePage(
             RegisterKey key, List<History.Item> moving, List<StoredVersion> versions, Duration timeout) {
-        return uploads.begin(key.bucket(), key.key(), PutOptions.defaults().withTimeout(timeout))
-                .thenCompose(upload -> {
-                    UploadCommit commit = new UploadCommit(node, uploads, key, upload);
-                    return upload.store(ByteBuffer.wrap(HistoryFormat.pageToBytes(versions)))
-                            .thenApply(chunk -> HistoryPage.of(upload.pin().upload(), chunk, versions))
-                            .thenCompose(page -> node.newId()
-                                    .thenComposeAsync(
-                                            write -> commit.run(
-                                                    write,
-                                                    page.manifest(),
-                                                    inTime -> commit(
-                                                            key,
-                                                            write,
-                                                            replaceBy(page, moving),
-                                                            new Terms(false, Durability.QUORUM, inTime, timeout))),
-                                            node.loop()::execute))
-                            .whenComplete((done, failure) -> commit.end())
-                            .thenAccept(done -> {});
-                });
+        return uploads.begin(key, PutOptions.defaults().withTimeout(timeout))
+                .thenCompose(commit -> commit.upload()
+                        .store(ByteBuffer.wrap(HistoryFormat.pageToBytes(versions)))
+                        .thenApply(chunk -> HistoryPage.of(commit.upload().pin().upload(), chunk, versions))
+                        .thenCompose(page -> commitPage(commit, key, page, replaceBy(page, moving), timeout))
+                        .whenComplete((done, failure) -> commit.end())
+                        .thenAccept(done -> {}));
+    }
+
+    private CompletableFuture<ChangeResult.Done> commitPage(
+            UploadCommit upload, RegisterKey key, HistoryPage page, HistoryEdit edit, Duration timeout) {
+        Function<VersionId, CompletableFuture<ChangeResult.Done>> commit = write ->
+                upload.run(write, page.manifest(), inTime -> commit(key, write, edit, Terms.quorum(inTime, timeout)));
+        return committer.newId().thenComposeAsync(commit, loop::execute);
     }
 
     /** Only the notes of a version can change, so id, upload and notes tell whether the page has it as it is now. */

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class IncomingChunk implements UploadSource.Target {
     private static final Logger log = LoggerFactory.getLogger(IncomingChunk.class);
 
-    private final NodeContext node;
+    private final LocalDisk disk;
     private final ChunkBufferPool pool;
 
     /** Null if the bytes are in the file. */
@@ -35,9 +35,9 @@ final class IncomingChunk implements UploadSource.Target {
     private @Nullable FileChannel file;
 
     /** @param buffer an empty buffer of the pool, or null to begin with the file */
-    IncomingChunk(NodeContext node, @Nullable ByteBuffer buffer) {
-        this.node = node;
-        this.pool = node.limits().uploadBuffers();
+    IncomingChunk(LocalDisk disk, ChunkBufferPool pool, @Nullable ByteBuffer buffer) {
+        this.disk = disk;
+        this.pool = pool;
         this.buffer = buffer;
     }
 
@@ -45,7 +45,7 @@ final class IncomingChunk implements UploadSource.Target {
     public synchronized void add(byte[] bytes, int offset, int length) throws UnavailableException {
         if (buffer != null) {
             buffer.put(bytes, offset, length);
-        } else if (hasRoom(length)) {
+        } else if (disk.hasRoomForNew(length)) {
             write(ByteBuffer.wrap(bytes, offset, length));
         } else {
             throw UnavailableException.noSpace(
@@ -66,13 +66,8 @@ final class IncomingChunk implements UploadSource.Target {
     }
 
     /** Whether the disk answers and has room for a chunk. It takes no lock, so the loop may call it. */
-    static boolean canUseFile(NodeContext node) {
-        return node.rpc().reachable(node.rpc().self())
-                && node.store().usage().hasRoomForNew(node.limits().chunkSizeBytes());
-    }
-
-    private boolean hasRoom(int bytes) {
-        return node.store().usage().hasRoomForNew(bytes);
+    static boolean canUseFile(LocalDisk disk, ChunkBufferPool pool) {
+        return disk.answers() && disk.hasRoomForNew(pool.sizeBytes());
     }
 
     @GuardedBy("this")
@@ -106,7 +101,7 @@ final class IncomingChunk implements UploadSource.Target {
      */
     synchronized boolean keepsBuffer(double leastBytes) throws UnavailableException {
         ByteBuffer held = buffer;
-        if (held != null && held.position() < leastBytes && pool.isAwaited() && canUseFile(node)) {
+        if (held != null && held.position() < leastBytes && pool.isAwaited() && canUseFile(disk, pool)) {
             synchronized (copying) {
                 buffer = null;
             }

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.google.common.collect.Lists;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.StoredChunkPins;
 import io.keplerfs.spi.Pin;
@@ -39,6 +40,7 @@ final class Join {
     private static final int MOST_INDEXES = 8192;
 
     private final NodeContext node;
+    private final Loop loop;
     private final CurrentVersionReader versions;
     private final Upload upload;
     private final Duration timeout;
@@ -62,6 +64,7 @@ final class Join {
 
     Join(NodeContext node, CurrentVersionReader versions, Upload upload) {
         this.node = node;
+        this.loop = node.loop();
         this.versions = versions;
         this.upload = upload;
         this.timeout = upload.options().timeout();
@@ -93,7 +96,7 @@ final class Join {
         List<ChunkPage> pages = offsets.pages().stream()
                 .filter(page -> page.end() > source.offset() && page.offset() < source.end())
                 .toList();
-        return node.forEach(
+        return loop.forEach(
                 pages,
                 page -> unlessGone(new Origin(source), offsets.chunksOf(page))
                         .thenCompose(chunks -> take(source, page.offset(), chunks))
@@ -128,14 +131,14 @@ final class Join {
     }
 
     private CompletableFuture<Void> pinWaiting() {
-        return node.forEach(
+        return loop.forEach(
                         Lists.partition(List.copyOf(unpinned.keySet()), StoredChunkPins.MOST_CHUNKS),
                         some -> upload.pinStored(some).thenCompose(this::sendAgain))
                 .thenRun(unpinned::clear);
     }
 
     private CompletableFuture<Void> sendAgain(List<ChunkRef> tooFewCopies) {
-        return node.forEach(
+        return loop.forEach(
                 tooFewCopies,
                 chunk -> storeAnew(chunk, Objects.requireNonNull(unpinned.get(chunk)), 0, chunk.sizeBytes()));
     }
@@ -146,10 +149,11 @@ final class Join {
      */
     private CompletableFuture<ChunkRef> storeAnew(ChunkRef chunk, Origin origin, int from, int length) {
         ChunkBufferPool buffers = node.limits().uploadBuffers();
-        return buffers.acquire(node.loop(), timeout)
+        return buffers.acquire(loop, timeout)
                 .thenCompose(turn -> unlessGone(
                                 origin,
-                                node.readChunk(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
+                                node.chunkReader()
+                                        .read(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
                         .thenApplyAsync(
                                 LentBuffer::copyAndRelease, node.workers().hashing())
                         .thenCompose(upload::store)
@@ -197,11 +201,14 @@ final class Join {
     }
 
     private Manifest manifest(Manifest.Content content) {
-        return Manifest.of(upload.pin().upload(), sizeBytes, node.loop(), upload.options(), content);
+        return Manifest.of(upload.pin().upload(), sizeBytes, loop, upload.options(), content);
     }
 
     private ChunkOffsets offsets(StoredRange source) {
         return new ChunkOffsets(
-                node, source.manifest(), source.pin(), GetOptions.defaults().withTimeout(timeout));
+                node.chunkReader(),
+                source.manifest(),
+                source.pin(),
+                GetOptions.defaults().withTimeout(timeout));
     }
 }

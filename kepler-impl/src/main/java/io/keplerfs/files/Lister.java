@@ -9,6 +9,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.PutOptions;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.register.RegisterValue;
 import io.keplerfs.spi.Ballot;
@@ -30,7 +31,13 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Lists the files of a bucket page by page. Thread-safe. */
-record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader versions) {
+record Lister(
+        Loop loop,
+        LocalDisk disk,
+        RegisterReader reader,
+        AsyncSemaphore listings,
+        BucketCatalog buckets,
+        CurrentVersionReader versions) {
     /** Entries fetched at a time if they come with their inline bytes. A thousand of them could be 16 MB. */
     static final int BATCH = 250;
 
@@ -39,17 +46,15 @@ record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader vers
 
     /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
     <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {
-        return node.limits().listings().inTurn(node.loop(), PutOptions.DEFAULT_TIMEOUT, listing);
+        return listings.inTurn(loop, PutOptions.DEFAULT_TIMEOUT, listing);
     }
 
     CompletableFuture<ListPage> list(String bucket, ListOptions options) {
-        boolean local = options.consistency() == Consistency.LOCAL;
-        CompletableFuture<BucketRecord> record = local
-                ? buckets.requireLocal(bucket, PutOptions.DEFAULT_TIMEOUT)
-                : buckets.require(bucket, PutOptions.DEFAULT_TIMEOUT);
+
         ListingPageBuilder page = new ListingPageBuilder(options);
-        return record.thenCompose(found ->
-                inTurn(() -> fill(bucket, found, options, page, page.start().orElse(""))));
+        return buckets.require(bucket, options.consistency(), PutOptions.DEFAULT_TIMEOUT)
+                .thenCompose(found -> inTurn(
+                        () -> fill(bucket, found, options, page, page.start().orElse(""))));
     }
 
     private CompletableFuture<ListPage> fill(
@@ -89,8 +94,8 @@ record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader vers
         // A page of one file must not pass a long row of markers one by one.
         int most = record.keepsVersions() ? Math.max(limit, BATCH) : limit;
         return consistency == Consistency.LOCAL
-                ? node.read(tables -> local(tables, bucket, record, fold, after, Math.min(most, BATCH)))
-                : node.list(bucket, record.shards(), fold, after, most, false, PutOptions.DEFAULT_TIMEOUT);
+                ? disk.read(tables -> local(tables, bucket, record, fold, after, Math.min(most, BATCH)))
+                : reader.list(bucket, record.shards(), fold, after, most, false, PutOptions.DEFAULT_TIMEOUT);
     }
 
     private static boolean isMarker(RegisterValue listed) {
@@ -111,7 +116,7 @@ record Lister(NodeContext node, BucketCatalog buckets, CurrentVersionReader vers
                         ? completedFuture(true)
                         : hasFile(bucket, record, consistency, fold.of(key).orElseThrow(), ""))
                 .thenApply(shown -> shown || deleted.add(key));
-        return node.forEach(Lists.partition(keys, FOLDERS_TOGETHER), some -> Futures.all(some, check))
+        return loop.forEach(Lists.partition(keys, FOLDERS_TOGETHER), some -> Futures.all(some, check))
                 .thenApply(checked -> deleted);
     }
 

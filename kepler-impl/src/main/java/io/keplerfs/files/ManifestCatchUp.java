@@ -7,9 +7,11 @@ import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ReadResult;
 import io.keplerfs.register.Registers;
 import io.keplerfs.register.Registers.OfferResult;
+import io.keplerfs.replication.ReplicationQueue;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.view.Views;
 import io.keplerfs.wire.WireReader;
 import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
@@ -25,15 +27,13 @@ import java.util.concurrent.CompletableFuture;
  * queue task "manifest"  id: register
  * </pre>
  */
-final class ManifestCatchUp {
+record ManifestCatchUp(Views views, RegisterReader reader, ReplicationQueue queue) {
     private static final String MANIFEST = "manifest";
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final NodeContext node;
-
-    ManifestCatchUp(NodeContext node) {
-        this.node = node;
-        node.queue().handle(MANIFEST, this::deliver);
+    /** Delivers the queued values from now on. Called once. */
+    void start() {
+        queue.handle(MANIFEST, this::deliver);
     }
 
     /** Records durably that these owners lack the newest value. Thread-safe. */
@@ -42,24 +42,24 @@ final class ManifestCatchUp {
             return completedFuture(null);
         }
         byte[] id = new WireWriter().register(key).toBytes();
-        long epoch = node.views().ownership().map(o -> o.newest().epoch()).orElse(0L);
+        long epoch = views.ownership().map(o -> o.newest().epoch()).orElse(0L);
         List<QueueRow> tasks = owners.stream()
-                .map(owner -> node.queue().task(MANIFEST, id, owner, epoch, reason))
+                .map(owner -> queue.task(MANIFEST, id, owner, epoch, reason))
                 .toList();
-        return node.queue().add(tasks);
+        return queue.add(tasks);
     }
 
     private CompletableFuture<Void> deliver(QueueRow task) {
         RegisterKey key = new WireReader(task.id()).register();
         // This node's own copy may be older than the value that the owner lacks.
-        return node.readRegister(key)
+        return reader.read(key)
                 .thenCompose(
                         found -> found.ballot().isZero() ? completedFuture(null) : offer(key, found, task.target()));
     }
 
     /** An owner refuses if it has promised a later ballot. A full round gets past a ballot that was never completed. */
     private CompletableFuture<Void> offer(RegisterKey key, ReadResult found, NodeId target) {
-        Registers registers = node.registers();
+        Registers registers = reader.registers();
         return registers
                 .offer(key, found.ballot(), found.value(), target, TIMEOUT)
                 .thenCompose(offered -> {

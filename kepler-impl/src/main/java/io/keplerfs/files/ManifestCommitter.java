@@ -2,18 +2,23 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.register.RegisterValue;
+import io.keplerfs.register.Registers;
+import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -22,28 +27,50 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Makes a value the newest of its register, and turns the result into the outcome that callers are promised. Thread-safe. */
-record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
+record ManifestCommitter(Views views, Registers registers, Rpc rpc, LocalDisk disk, ManifestCatchUp manifestCatchUp) {
 
     /**
      * What the caller asks of a commit.
      *
      * @param isRetry whether this or another node may have tried the same write before
      */
-    record Terms(boolean isRetry, Durability durability, BallotWindow ballots, Duration timeout) {}
+    record Terms(boolean isRetry, Durability durability, BallotWindow ballots, Duration timeout) {
+        /** For a first attempt that needs a majority. */
+        static Terms quorum(BallotWindow ballots, Duration timeout) {
+            return new Terms(false, Durability.QUORUM, ballots, timeout);
+        }
+
+        static Terms of(PutOptions options, BallotWindow ballots) {
+            return new Terms(options.isRetry(), options.durability(), ballots, options.timeout());
+        }
+
+        static Terms of(DeleteOptions options) {
+            return new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, options.timeout());
+        }
+    }
+
+    CompletableFuture<VersionId> newId() {
+        return registers.newVersion();
+    }
+
+    /** Commits a change of a record under a new id, which the caller need not know. */
+    CompletableFuture<ChangeResult.Done> commit(RegisterKey key, ChangeFunction change, Duration timeout) {
+        return newId().thenCompose(id -> commit(key, id, change, timeout));
+    }
 
     /** Commits the first attempt to change a record of a reserved bucket, on a majority. */
     CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key, VersionId version, ChangeFunction change, Duration timeout) {
-        return commit(key, version, change, new Terms(false, Durability.QUORUM, BallotWindow.ANY, timeout));
+        return commit(key, version, change, Terms.quorum(BallotWindow.ANY, timeout));
     }
 
     /** Commits a change. Fails with the public exception type of the outcome. */
     CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
         boolean all = terms.durability == Durability.ALL;
-        return node.ownership(terms.timeout)
+        return views.awaitOwnership(terms.timeout)
                 .thenCompose(ready ->
-                        node.registers().change(key, version, terms.isRetry, change, all, terms.ballots, terms.timeout))
+                        registers.change(key, version, terms.isRetry, change, all, terms.ballots, terms.timeout))
                 .thenCompose(outcome -> finish(key, version, outcome));
     }
 
@@ -63,7 +90,7 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
 
     CompletableFuture<ChangeResult.Done> repeat(
             RegisterKey key, VersionId version, ChangeFunction change, BallotWindow ballots, Duration timeout) {
-        return node.registers()
+        return registers
                 .repeat(key, version, change, ballots, timeout)
                 .thenCompose(outcome -> finish(key, version, outcome));
     }
@@ -84,15 +111,14 @@ record ManifestCommitter(NodeContext node, ManifestCatchUp manifestCatchUp) {
 
     /** Owners that are down get a hint before the caller is told, slow ones only if they never answer. */
     private CompletableFuture<Void> hintMissing(RegisterKey key, ChangeResult.Done done) {
-        List<NodeId> down = done.unacked().stream()
-                .filter(owner -> !node.rpc().reachable(owner))
-                .toList();
+        List<NodeId> down =
+                done.unacked().stream().filter(owner -> !rpc.reachable(owner)).toList();
         done.missing().thenAccept(missing -> {
             List<NodeId> slow =
                     missing.stream().filter(owner -> !down.contains(owner)).toList();
             manifestCatchUp.hint(key, slow, "no ack at commit");
         });
-        return node.durableUnlessDiskHangs(manifestCatchUp.hint(key, down, "down at commit"));
+        return disk.durableUnlessDiskHangs(manifestCatchUp.hint(key, down, "down at commit"));
     }
 
     /** The write is committed, but on fewer owners than promised. The caller must take it neither for done nor for undone. */

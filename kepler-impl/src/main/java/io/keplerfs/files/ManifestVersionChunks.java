@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Lists the chunks of files and of the losers of conflicts, from their manifests. Thread-safe. */
-record ManifestVersionChunks(NodeContext node, HistoryReader pages) implements VersionChunks {
+record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, HistoryReader pages) implements VersionChunks {
 
     private static final Logger log = LoggerFactory.getLogger(ManifestVersionChunks.class);
 
@@ -33,7 +33,7 @@ record ManifestVersionChunks(NodeContext node, HistoryReader pages) implements V
     }
 
     private Version describe(RegisterKey key, RegisterValue value, ChunkedVersion version) {
-        ChunkOffsets offsets = new ChunkOffsets(node, version.manifest(), version.pin(), GetOptions.defaults());
+        ChunkOffsets offsets = new ChunkOffsets(chunks, version.manifest(), version.pin(), GetOptions.defaults());
         // The time of the value would keep all versions of a busy key young for ever.
         long writtenMillis = version.isLoser() || version.id().equals(value.id())
                 ? value.millis()
@@ -59,7 +59,7 @@ record ManifestVersionChunks(NodeContext node, HistoryReader pages) implements V
     }
 
     private CompletableFuture<Boolean> isKept(RegisterKey key, ChunkedVersion version) {
-        return node.readRegister(key)
+        return reader.read(key)
                 .thenCompose(found -> version.isLoser()
                         ? completedFuture(ChunkedVersion.in(key, found.value()).stream()
                                 .map(ChunkedVersion::pin)

@@ -49,8 +49,9 @@ import org.jspecify.annotations.Nullable;
 final class PartCompletion {
     private static final int MOST_NAMED = 20;
 
-    private final NodeContext node;
-    private final FileServices services;
+    private final Parts parts;
+    private final BucketCatalog buckets;
+    private final RunningUploads uploads;
     private final PartUploadRecords records;
     private final PartUploadName name;
     private final PutOptions given;
@@ -60,10 +61,11 @@ final class PartCompletion {
     private volatile @Nullable PartUploadRecord claimed;
 
     /** @param given options with a version id */
-    PartCompletion(NodeContext node, FileServices services, PartUploadName name, PutOptions given) {
-        this.node = node;
-        this.services = services;
-        this.records = services.partUploads;
+    PartCompletion(Parts parts, BucketCatalog buckets, RunningUploads uploads, PartUploadName name, PutOptions given) {
+        this.parts = parts;
+        this.buckets = buckets;
+        this.uploads = uploads;
+        this.records = parts.records();
         this.name = name;
         this.given = given;
         this.timeout = given.timeout();
@@ -83,8 +85,7 @@ final class PartCompletion {
     CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
         return unlessDone(
                 choice,
-                open -> services.parts
-                        .list(name, timeout)
+                open -> parts.list(name, timeout)
                         .thenCompose(stored -> check(open, choice, stored))
                         .thenCompose(tags -> write(open, tags))
                         // The reason may be a completion through another node, which has written the file and deleted
@@ -133,8 +134,8 @@ final class PartCompletion {
 
     private CompletableFuture<FileInfo> write(PartUploadRecord open, SortedMap<Integer, String> tags) {
         String choice = hashOf(tags);
-        FileWriter.CommitGate gate = (version, manifest) -> claim(open, version, choice, manifest);
-        return services.joiner
+        ChunkedPut.CommitGate gate = (version, manifest) -> claim(open, version, choice, manifest);
+        return parts.joiner()
                 .write(name.bucket(), name.key(), options(open, choice), join -> addParts(join, tags), gate)
                 .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
                 .thenCompose(this::finish);
@@ -159,8 +160,7 @@ final class PartCompletion {
     /** Compares the tags again, because a part may have been replaced or deleted since the check. */
     private CompletableFuture<Manifest> addParts(Join join, SortedMap<Integer, String> tags) {
         Map<Integer, String> left = new TreeMap<>(tags);
-        return services.parts
-                .forEach(name, timeout, stored -> {
+        return parts.forEach(name, timeout, stored -> {
                     PartInfo part = Parts.info(stored);
                     return left.remove(part.number(), part.tag())
                             ? join.add(part.number(), part.tag(), stored)
@@ -171,14 +171,17 @@ final class PartCompletion {
 
     private CompletableFuture<BallotWindow> claim(
             PartUploadRecord open, VersionId version, String choice, Manifest manifest) {
-        return services.uploads.nextId().thenCompose(fence -> {
+        return uploads.nextId().thenCompose(fence -> {
             long date = manifest.written().dateMillis();
-            boolean versioned = services.buckets.known(name.bucket()).settings().versioning() == Versioning.ON;
+            boolean versioned = buckets.known(name.bucket()).settings().versioning() == Versioning.ON;
             Attempt attempt = new Attempt(
                     version, fence, choice, manifest.sizeBytes(), date, Optional.empty(), versioned, manifest.notes());
             return records.become(name, open, State.COMPLETING, Optional.of(attempt), timeout)
                     .thenApply(mine -> {
-                        claimed = open.become(State.COMPLETING, Optional.of(attempt), node.nowMillis());
+                        claimed = open.become(
+                                State.COMPLETING,
+                                Optional.of(attempt),
+                                parts.loop().time().millis());
                         return PartUploadRecords.ballotsOf(attempt);
                     });
         });
@@ -198,7 +201,7 @@ final class PartCompletion {
         PartUploadRecord completing = Objects.requireNonNull(claimed);
         Optional<Attempt> answered = completing.attempt().map(attempt -> attempt.answered(file));
         return records.become(name, completing, State.DONE, answered, timeout)
-                .thenRun(() -> services.parts.deleteSoon(name))
+                .thenRun(() -> parts.deleteSoon(name))
                 .handle((done, settledLater) -> file);
     }
 

@@ -1,8 +1,11 @@
 package io.keplerfs.files;
 
 import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.loop.Loop;
+import io.keplerfs.rpc.Rpc;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Cleans up after uploads in parts, once an hour. It settles completions whose node has died, removes expired records, and deletes
  * parts whose upload has ended. Each register is swept by the first of its owners that is up. Confined to the loop.
  */
-record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
+record PartSweep(Loop loop, LocalDisk disk, Views views, Rpc rpc, PartUploadRecords records, Parts parts) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(PartSweep.class);
@@ -29,10 +32,9 @@ record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
     }
 
     private void sweepAfter(Duration delay) {
-        node.loop()
-                .elapsed(delay)
-                .thenCompose(due -> node.forEachPage(PartUploadName.PARTS, this::sweep))
-                .thenCompose(swept -> node.forEachPage(PartUploadName.RECORDS, this::sweep))
+        loop.elapsed(delay)
+                .thenCompose(due -> disk.forEachPage(PartUploadName.PARTS, this::sweep))
+                .thenCompose(swept -> disk.forEachPage(PartUploadName.RECORDS, this::sweep))
                 .whenComplete((swept, failure) -> sweepAfter(records.hour()));
     }
 
@@ -41,15 +43,15 @@ record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
                 .map(RegisterRow::key)
                 .filter(this::isOwnTurn)
                 .collect(Collectors.groupingBy(PartUploadName::of, LinkedHashMap::new, Collectors.toList()));
-        return node.forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
+        return loop.forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
     }
 
     private boolean isOwnTurn(RegisterKey key) {
-        return node.views().ownersOf(key).sets().stream()
+        return views.ownersOf(key).sets().stream()
                 .flatMap(List::stream)
-                .filter(node.rpc()::reachable)
+                .filter(rpc::reachable)
                 .findFirst()
-                .equals(Optional.of(node.rpc().self()));
+                .equals(Optional.of(rpc.self()));
     }
 
     private CompletableFuture<Void> sweep(PartUploadName name, List<RegisterKey> registers) {
@@ -60,7 +62,7 @@ record PartSweep(NodeContext node, PartUploadRecords records, Parts parts) {
                     }
                     boolean ended = found.isEmpty() || found.get().state() == State.DONE;
                     Predicate<RegisterKey> leftOver = key -> ended && PartUploadName.isPart(key);
-                    return node.forEach(registers.stream().filter(leftOver).toList(), parts::delete);
+                    return loop.forEach(registers.stream().filter(leftOver).toList(), parts::delete);
                 })
                 .exceptionally(failure -> {
                     log.debug("{} is swept next time: {}", name, failure.toString());

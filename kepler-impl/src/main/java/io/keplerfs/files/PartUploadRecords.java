@@ -15,9 +15,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.PartUploadRecord.Attempt;
 import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.ChangeFunction;
 import io.keplerfs.register.ListResult;
+import io.keplerfs.register.Registers;
 import io.keplerfs.register.WriteFateResult;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -42,7 +44,13 @@ import java.util.function.Predicate;
  * node resolves the file's register under a later ballot. After that the commit has happened, or it never will.
  */
 record PartUploadRecords(
-        NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, ManifestCommitter committer) {
+        Loop loop,
+        Registers registers,
+        RegisterReader reader,
+        Duration longestUpload,
+        CurrentVersionReader versions,
+        BucketCatalog buckets,
+        ManifestCommitter committer) {
     /** A commit takes two fsyncs. Callers wait for a dead node this long, which is half their usual timeout. */
     static final Duration LONGEST_COMMIT = Duration.ofSeconds(15);
 
@@ -56,13 +64,13 @@ record PartUploadRecords(
         PartUploadName name = new PartUploadName(bucket, key, Parts.shortHash(unique.toString()));
         PartUploadRecord record = new PartUploadRecord(
                 State.OPEN,
-                node.nowMillis(),
+                loop.time().millis(),
                 layout,
                 options.contentType(),
                 options.metadata(),
                 WriteCondition.of(options),
                 Optional.empty(),
-                WriteTime.now(node.loop()),
+                WriteTime.now(loop),
                 options.expires(),
                 options.notes());
         return write(name, ChangeFunction.overwriteWith(record.toBytes()), options.timeout())
@@ -81,13 +89,13 @@ record PartUploadRecords(
 
     /** Reads a record that is not COMPLETING. Waits for the end of a commit, and settles one whose time is over. */
     CompletableFuture<Optional<PartUploadRecord>> settled(PartUploadName name, Duration timeout) {
-        long begunNanos = node.loop().nanoTime();
+        long begunNanos = loop.nanoTime();
         return read(name, timeout).thenCompose(found -> {
             if (found.isEmpty() || found.get().state() != State.COMPLETING) {
                 return completedFuture(found);
             }
             return settle(name, found.get(), timeout).thenCompose(tried -> {
-                Duration left = timeout.minusNanos(node.loop().nanoTime() - begunNanos);
+                Duration left = timeout.minusNanos(loop.nanoTime() - begunNanos);
                 return left.compareTo(LOOK_AGAIN) > 0
                         ? settled(name, left)
                         : failedFuture(
@@ -100,11 +108,10 @@ record PartUploadRecords(
     private CompletableFuture<Void> settle(PartUploadName name, PartUploadRecord record, Duration timeout) {
         Attempt attempt = record.attempt().orElseThrow();
         BallotWindow later = BallotWindow.from(ballotsOf(attempt).belowTime());
-        return buckets.requireEvenDeleted(name.bucket(), timeout)
-                .thenCompose(bucket -> node.registers()
-                        .resolve(bucket.registerOf(name.bucket(), name.key()), attempt.version(), later, timeout))
+        return buckets.registerEvenIfDeleted(name.bucket(), name.key(), timeout)
+                .thenCompose(register -> registers.resolve(register, attempt.version(), later, timeout))
                 .thenCompose(resolved -> conclude(name, record, resolved.fate(), timeout))
-                .exceptionallyCompose(notNow -> node.loop().elapsed(LOOK_AGAIN));
+                .exceptionallyCompose(notNow -> loop.elapsed(LOOK_AGAIN));
     }
 
     private CompletableFuture<Void> conclude(
@@ -124,14 +131,14 @@ record PartUploadRecords(
     CompletableFuture<Void> become(
             PartUploadName name, PartUploadRecord from, State next, Optional<Attempt> attempt, Duration timeout) {
         ChangeFunction.Write write = new ChangeFunction.Write(
-                from.become(next, attempt, node.nowMillis()).toBytes(), false);
+                from.become(next, attempt, loop.time().millis()).toBytes(), false);
         return writeIf(
                 name, now -> now.state() == from.state() && now.attempt().equals(from.attempt()), write, timeout);
     }
 
     /** Puts off the expiry, once in an hour. */
     CompletableFuture<Void> touch(PartUploadName name, PartUploadRecord open, Duration timeout) {
-        return node.nowMillis() - open.activeMillis() < hour().toMillis()
+        return loop.time().millis() - open.activeMillis() < hour().toMillis()
                 ? completedFuture(null)
                 : become(name, open, State.OPEN, open.attempt(), timeout);
     }
@@ -152,8 +159,8 @@ record PartUploadRecords(
 
     /** Every failure counts as unavailable, because the other outcomes would seem to be about the file. */
     private CompletableFuture<Void> write(PartUploadName name, ChangeFunction change, Duration timeout) {
-        return node.newId()
-                .thenCompose(id -> committer.commit(name.record(), id, change, timeout))
+        return committer
+                .commit(name.record(), change, timeout)
                 .thenAccept(done -> {})
                 .exceptionallyCompose(failure -> failedFuture(new UnavailableException(
                         CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
@@ -166,7 +173,7 @@ record PartUploadRecords(
     CompletableFuture<PartUploadPage> list(String bucket, ListOptions options) {
         String records = PartUploadName.RECORDS + bucket;
         String after = options.after().orElse("");
-        return node.listRecords(records, options.prefix(), after, options.pageSize(), PutOptions.DEFAULT_TIMEOUT)
+        return reader.listRecords(records, options.prefix(), after, options.pageSize(), PutOptions.DEFAULT_TIMEOUT)
                 .thenApply(found -> page(records, found));
     }
 
@@ -192,8 +199,7 @@ record PartUploadRecords(
     }
 
     PartUploadInfo info(PartUploadName name, PartUploadRecord record) {
-        Optional<Instant> end =
-                Optional.of(node.loop().dateOf(expiryMillis(record))).filter(date -> expires(record));
+        Optional<Instant> end = Optional.of(loop.dateOf(expiryMillis(record))).filter(date -> expires(record));
         return new PartUploadInfo(
                 name.key(),
                 name.id(),
@@ -210,11 +216,13 @@ record PartUploadRecords(
     private Instant begunAt(WriteTime begun) {
         return Comparators.max(
                 Instant.ofEpochMilli(begun.dateMillis()),
-                node.loop().dateOf(begun.clusterMillis()).minus(Duration.ofHours(1)));
+                loop.dateOf(begun.clusterMillis()).minus(Duration.ofHours(1)));
     }
 
     boolean isExpired(PartUploadRecord record) {
-        return record.state() != State.COMPLETING && expires(record) && expiryMillis(record) <= node.nowMillis();
+        return record.state() != State.COMPLETING
+                && expires(record)
+                && expiryMillis(record) <= loop.time().millis();
     }
 
     private static boolean expires(PartUploadRecord record) {
@@ -229,6 +237,6 @@ record PartUploadRecords(
 
     /** The longest upload is a day. Simulations have shorter days. */
     Duration hour() {
-        return node.limits().longestUpload().dividedBy(24);
+        return longestUpload.dividedBy(24);
     }
 }

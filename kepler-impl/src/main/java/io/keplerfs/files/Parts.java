@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.hash.Hashing;
-import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
@@ -15,8 +14,9 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
-import io.keplerfs.files.FileWriter.CommitGate;
+import io.keplerfs.files.ChunkedPut.CommitGate;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
@@ -33,7 +33,13 @@ import java.util.function.Supplier;
  * Stores, lists and deletes the parts of uploads. A part is an ordinary file in a reserved bucket, so repair and collection treat it
  * like any other. It is never inline, and its metadata holds its tag. Thread-safe.
  */
-record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, FileJoiner joiner, Lister lister) {
+record Parts(
+        Loop loop,
+        RegisterReader reader,
+        PartUploadRecords records,
+        FileWriter writer,
+        FileJoiner joiner,
+        Lister lister) {
     private static final String TAG = "tag";
 
     CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
@@ -41,12 +47,12 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
         boolean hasOwnTag =
                 given.notesAtEnd().isPresent() || !given.notes().tag().isEmpty();
         Supplier<String> sha256 = hasOwnTag ? () -> "" : source.startSha256();
-        ChunkedPut put = new ChunkedPut(writer, plain(given), CommitGate.of(source));
+
         return whileOpen(name, number, given.timeout(), record -> {
             Function<Upload, CompletableFuture<Manifest>> store = upload -> upload.store(source)
                     .thenCompose(
                             manifest -> tagOf(given, sha256).thenCompose(tag -> tagged(record, number, manifest, tag)));
-            return put.run(part.bucket(), part.key(), store);
+            return writer.chunkedPut().run(part.bucket(), part.key(), plain(given), store, CommitGate.of(source));
         });
     }
 
@@ -65,8 +71,8 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     }
 
     private CompletableFuture<String> tagOf(PutOptions given, Supplier<String> otherwise) {
-        return completedFuture(given)
-                .thenComposeAsync(FileWriter::withLastNotes, node.workers().hashing())
+        return writer.chunkedPut()
+                .withLastNotesOnWorker(given)
                 .thenApply(noted -> noted.notes().tag().isEmpty()
                         ? otherwise.get()
                         : noted.notes().tag());
@@ -148,9 +154,9 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
         String bucket = PartUploadName.PARTS + name.bucket();
         Function<ListResult.Entry, StoredRange> part =
                 entry -> StoredRange.whole(BucketRecord.UNRECORDED.registerOf(bucket, entry.key()), entry.value());
-        return lister.inTurn(() -> node.listRecords(bucket, name.id(), after, Lister.BATCH, timeout))
+        return lister.inTurn(() -> reader.listRecords(bucket, name.id(), after, Lister.BATCH, timeout))
                 .thenCompose(
-                        page -> node.forEach(page.entries(), part.andThen(step)).thenApply(done -> page.next()))
+                        page -> loop.forEach(page.entries(), part.andThen(step)).thenApply(done -> page.next()))
                 .thenCompose(Futures.ifPresent(last -> forEachAfter(last, name, timeout, step)));
     }
 
@@ -160,6 +166,6 @@ record Parts(NodeContext node, PartUploadRecords records, FileWriter writer, Fil
     }
 
     CompletableFuture<Boolean> delete(RegisterKey part) {
-        return node.newId().thenCompose(id -> writer.delete(part.bucket(), part.key(), DeleteOptions.defaults(), id));
+        return writer.delete(part.bucket(), part.key());
     }
 }

@@ -16,14 +16,19 @@ import java.util.function.Predicate;
 
 /** Decides by registers, conflicts and this node's unfinished work whether an upload is needed. Thread-safe. */
 record RegisterUploadNeedCheck(
-        NodeContext node, BucketCatalog buckets, ConflictStore conflicts, RunningUploads uploads, HistoryReader history)
+        Store store,
+        RegisterReader reader,
+        BucketCatalog buckets,
+        ConflictStore conflicts,
+        RunningUploads uploads,
+        FastWriteReferences fastWrites,
+        HistoryReader history)
         implements UploadNeedCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Override
     public CompletableFuture<Verdict> judge(Pin pin) {
-        return node.store()
-                .read(tables -> neededHere(tables).test(pin.upload()))
+        return store.read(tables -> neededHere(tables).test(pin.upload()))
                 .thenCompose(here -> here ? completedFuture(Verdict.UNKNOWN) : ask(pin))
                 .exceptionally(unknown -> Verdict.UNKNOWN);
     }
@@ -33,14 +38,13 @@ record RegisterUploadNeedCheck(
     }
 
     private CompletableFuture<RegisterKey> registerOf(Pin pin) {
-        return buckets.requireEvenDeleted(pin.bucket(), TIMEOUT)
-                .thenApply(bucket -> bucket.registerOf(pin.bucket(), pin.key()));
+        return buckets.registerEvenIfDeleted(pin.bucket(), pin.key(), TIMEOUT);
     }
 
     @Override
     public CompletableFuture<Boolean> isUnused(Pin pin) {
         return registerOf(pin)
-                .thenCompose(key -> node.readRegister(key).thenCompose(found -> uses(key, found.value(), pin.upload())))
+                .thenCompose(key -> reader.read(key).thenCompose(found -> uses(key, found.value(), pin.upload())))
                 .thenApply(used -> !used);
     }
 
@@ -51,14 +55,14 @@ record RegisterUploadNeedCheck(
 
     /** Most uploads are needed, and a read proves that without an fsync. */
     private CompletableFuture<Verdict> read(RegisterKey key, VersionId upload) {
-        return node.readRegister(key)
+        return reader.read(key)
                 .thenCompose(found -> history.needs(key, found.value(), upload))
                 .thenCompose(needed -> needed ? completedFuture(Verdict.NEEDED) : resolve(key, upload));
     }
 
     private CompletableFuture<Verdict> resolve(RegisterKey key, VersionId upload) {
-        var window = UploadIdGenerator.sealBallots(upload, node.limits().longestUpload(), node.nowMillis());
-        return node.resolve(key, upload, window)
+
+        return reader.resolve(key, upload, uploads.sealBallots(upload))
                 .thenCompose(resolved -> uses(key, resolved.current(), upload))
                 .thenApply(needed -> needed ? Verdict.NEEDED : Verdict.NOT_NEEDED);
     }
@@ -67,6 +71,6 @@ record RegisterUploadNeedCheck(
     public Predicate<VersionId> neededHere(Store.Snapshot tables) {
         Set<VersionId> needed = new HashSet<>(uploads.ids());
         needed.addAll(FastWriteReferences.uploadsIn(tables));
-        return upload -> needed.contains(upload) || FormerClusterFiles.mayNeed(node, upload);
+        return upload -> needed.contains(upload) || fastWrites.formerClusterMayNeed(upload);
     }
 }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,14 +45,6 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
     private static final Duration RANK_DELAY = Duration.ofSeconds(5);
 
     private static final Logger log = LoggerFactory.getLogger(ReplacedVersionCleanup.class);
-
-    /** Starts to run the tasks. */
-    void start(NodeContext node, FileServices services) {
-        queue.handle(
-                ReleaseTask.REPLACED, row -> Cleanup.of(node, services, row).thenCompose(Cleanup::afterReplacement));
-        queue.handle(ReleaseTask.ENDED, row -> Cleanup.of(node, services, row).thenCompose(Cleanup::afterLastAttempt));
-        queue.markOptional(ReleaseTask.REPLACED, ReleaseTask.ENDED);
-    }
 
     @Override
     public void replaced(Store.Transaction tables, RegisterKey key, RegisterValue before, RegisterValue after) {
@@ -82,18 +75,25 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
         return sets.isEmpty() ? 0 : Math.max(0, sets.get(sets.size() - 1).indexOf(rpc.self()));
     }
 
-    /** Runs one task, with the owners of its chunks. */
-    private record Cleanup(NodeContext node, FileServices services, ReleaseTask task, Set<NodeId> owners) {
-        static CompletableFuture<Cleanup> of(NodeContext node, FileServices services, QueueRow row) {
-            ReleaseTask task = ReleaseTask.of(row);
-            return node.nowMillis() < task.notBeforeMillis()
-                    ? failedFuture(new UnavailableException("upload " + task.upload() + " may still be delivered"))
-                    : node.ownership(TIMEOUT)
-                            .thenApply(
-                                    now -> new Cleanup(node, services, task, ChunkOwners.of(task.partitions(), now)));
+    /** Runs the tasks. */
+    record Runner(NodeContext node, BucketCatalog buckets, HistoryReader history, ConflictStore conflicts) {
+        void start() {
+            node.queue().handle(ReleaseTask.REPLACED, row -> run(ReleaseTask.of(row), this::afterReplacement));
+            node.queue().handle(ReleaseTask.ENDED, row -> run(ReleaseTask.of(row), this::afterLastAttempt));
+            node.queue().markOptional(ReleaseTask.REPLACED, ReleaseTask.ENDED);
         }
 
-        CompletableFuture<Void> afterReplacement() {
+        /** @param step gets the task and the owners of its chunks */
+        private CompletableFuture<Void> run(
+                ReleaseTask task, BiFunction<ReleaseTask, Set<NodeId>, CompletableFuture<Void>> step) {
+            return node.nowMillis() < task.notBeforeMillis()
+                    ? failedFuture(new UnavailableException("upload " + task.upload() + " may still be delivered"))
+                    : node.views()
+                            .awaitOwnership(TIMEOUT)
+                            .thenCompose(now -> step.apply(task, ChunkOwners.of(task.partitions(), now)));
+        }
+
+        private CompletableFuture<Void> afterReplacement(ReleaseTask task, Set<NodeId> owners) {
             // In this order: an upload that is committed after the register was read is its current version.
             ReferenceClient references = node.chunkHandoff().references();
             return references.states(task.upload(), owners).thenCompose(states -> {
@@ -101,37 +101,35 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
                     return completedFuture(null);
                 }
                 boolean decided = !states.values().stream().allMatch(UploadState.UNKNOWN::equals);
-                return node.readRegister(task.file())
+                return node.registerReader()
+                        .read(task.file())
                         .thenCompose(found -> decided || found.value().descendsFrom(task.version())
-                                ? conclude(found.value(), owners)
+                                ? conclude(task, found.value(), owners)
                                 : completedFuture(null));
             });
         }
 
         /** Asks the register with a full round, after which no old message can commit the upload any more. */
-        CompletableFuture<Void> afterLastAttempt() {
+        private CompletableFuture<Void> afterLastAttempt(ReleaseTask task, Set<NodeId> owners) {
             RegisterKey file = task.file();
             // The node that took a fast write has its references, whether it owns the chunks or not.
             Set<NodeId> holders = Sets.union(owners, Set.of(node.rpc().self()));
-            return services.buckets
-                    .requireEvenDeleted(file.bucket(), TIMEOUT)
-                    .thenCompose(bucket ->
-                            node.resolve(bucket.registerOf(file.bucket(), file.key()), task.upload(), BallotWindow.ANY))
-                    .thenCompose(resolved -> conclude(resolved.current(), holders));
+            return buckets.registerEvenIfDeleted(file.bucket(), file.key(), TIMEOUT)
+                    .thenCompose(register -> node.registerReader().resolve(register, task.upload(), BallotWindow.ANY))
+                    .thenCompose(resolved -> conclude(task, resolved.current(), holders));
         }
 
-        private CompletableFuture<Void> conclude(RegisterValue current, Set<NodeId> holders) {
-            return services.historyReader
-                    .needs(task.file(), current, task.upload())
+        private CompletableFuture<Void> conclude(ReleaseTask task, RegisterValue current, Set<NodeId> holders) {
+            return history.needs(task.file(), current, task.upload())
                     .thenCompose(needed -> needed
                             ? node.chunkHandoff().references().confirm(task.upload(), holders)
-                            : release(holders));
+                            : release(task, holders));
         }
 
-        private CompletableFuture<Void> release(Set<NodeId> holders) {
+        private CompletableFuture<Void> release(ReleaseTask task, Set<NodeId> holders) {
             // This must be asked last. A version is kept as a conflict before it is replaced. So a version that is not
             // kept now was not kept when the register was read.
-            return services.conflicts
+            return conflicts
                     .keepsUpload(task.file(), task.version(), task.upload())
                     .thenCompose(kept ->
                             kept ? completedFuture(null) : node.chunkHandoff().release(task.upload(), holders));

@@ -1,8 +1,10 @@
 package io.keplerfs.files;
 
 import io.keplerfs.PutOptions;
+import io.keplerfs.register.BallotWindow;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Collections;
 import java.util.Set;
@@ -23,15 +25,22 @@ final class RunningUploads {
         this.clock = clock;
     }
 
-    CompletableFuture<Upload> begin(String bucket, String key, PutOptions options) {
+    /** Begins an upload for this register. The caller must {@linkplain UploadCommit#end end} it. */
+    CompletableFuture<UploadCommit> begin(RegisterKey register, PutOptions options) {
         return nextId().thenApply(id -> {
             running.add(id);
-            return new Upload(node, new Pin(id, bucket, key), options);
+            Upload upload = new Upload(node, new Pin(id, register.bucket(), register.key()), options);
+            return new UploadCommit(node, this, register, upload);
         });
     }
 
     CompletableFuture<VersionId> nextId() {
         return UploadIdGenerator.next(node.loop(), clock);
+    }
+
+    /** The ballots that prove that the upload can never be committed any more. */
+    BallotWindow sealBallots(VersionId upload) {
+        return UploadIdGenerator.sealBallots(upload, node.limits().longestUpload(), node.nowMillis());
     }
 
     void end(Upload upload) {

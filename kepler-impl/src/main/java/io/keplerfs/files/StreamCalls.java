@@ -6,6 +6,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.wire.PushedStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ import java.util.concurrent.Semaphore;
  *
  * @param permits one for each stream that a worker waits for
  */
-record StreamCalls(NodeContext node, AsyncCalls async, Semaphore permits) {
+record StreamCalls(NodeContext.Workers workers, AsyncCalls async, Semaphore permits) {
     /** Starts to store a stream, or refuses the arguments of the call. */
     interface Put<T> {
         CompletableFuture<T> start(UploadSource source) throws InvalidRequestException;
@@ -25,18 +26,24 @@ record StreamCalls(NodeContext node, AsyncCalls async, Semaphore permits) {
 
     /** @param what the name of the file, for messages */
     <T> T onCaller(String what, InputStream content, PutOptions options, Put<T> put) throws IOException {
-        UploadSource source = new UploadSource(what, content, options.progress(), node.calls(), null);
-        return node.calls().run(node.calls().writing(source.commit()), () -> source.waitFor(put.start(source)));
+        UploadSource source = new UploadSource(what, content, options.progress(), async.running(), null);
+        return async.running().run(async.running().writing(source.commit()), () -> source.waitFor(put.start(source)));
     }
 
     <T> CompletableFuture<T> onWorker(String what, InputStream content, PutOptions options, Put<T> put) {
         return content instanceof PushedStream pushed
                 ? on(pushed::whenReadable, what, content, options, put)
-                : on(node.workers().blocking(), what, content, options, source -> withPermit(source, put));
+                : on(workers.blocking(), what, content, options, source -> withPermit(source, put));
     }
 
-    <T> CompletableFuture<T> on(Executor reader, String what, InputStream content, PutOptions options, Put<T> put) {
-        UploadSource source = new UploadSource(what, content, options.progress(), node.calls(), reader);
+    /** Reading an array never blocks, so any number of these puts can wait for their turn. */
+    <T> CompletableFuture<T> ofArray(String what, byte[] content, PutOptions options, Put<T> put) {
+        return on(workers.hashing(), what, new ByteArrayInputStream(content), options, put);
+    }
+
+    private <T> CompletableFuture<T> on(
+            Executor reader, String what, InputStream content, PutOptions options, Put<T> put) {
+        UploadSource source = new UploadSource(what, content, options.progress(), async.running(), reader);
         return async.upload(source, () -> put.start(source));
     }
 

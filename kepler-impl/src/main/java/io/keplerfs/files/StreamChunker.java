@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.ChunkWrite;
 import io.keplerfs.values.ChunkId;
@@ -33,7 +34,9 @@ final class StreamChunker {
     /** Chunk ids per index chunk: 256 KiB, the hashes of 32 GiB of data. */
     static final int IDS_PER_INDEX = 8192;
 
-    private final NodeContext node;
+    private final Loop loop;
+    private final LocalDisk disk;
+    private final NodeContext.Workers workers;
     private final ChunkBufferPool buffers;
     private final Upload upload;
     private final PutOptions options;
@@ -54,9 +57,17 @@ final class StreamChunker {
     private record SentChunk(CompletableFuture<ChunkWrite> write, CompletableFuture<ChunkId> id, int bytes) {}
 
     /** @param hash runs on a worker. Tests replace it, because they cannot hash a terabyte */
-    StreamChunker(NodeContext node, Upload upload, Function<ByteBuffer, ChunkId> hash) {
-        this.node = node;
-        this.buffers = node.limits().uploadBuffers();
+    StreamChunker(
+            Loop loop,
+            LocalDisk disk,
+            NodeContext.Workers workers,
+            ChunkBufferPool buffers,
+            Upload upload,
+            Function<ByteBuffer, ChunkId> hash) {
+        this.loop = loop;
+        this.disk = disk;
+        this.workers = workers;
+        this.buffers = buffers;
         this.upload = upload;
         this.options = upload.options();
         this.hash = hash;
@@ -67,7 +78,7 @@ final class StreamChunker {
      */
     CompletableFuture<Manifest> store(UploadSource source) {
         source.onCancel(this::fail);
-        node.loop().execute(() -> readNext(source));
+        loop.execute(() -> readNext(source));
         return stored;
     }
 
@@ -78,7 +89,7 @@ final class StreamChunker {
 
     /** Goes on with the result of the step on the loop, or fails the upload. */
     private <T> void after(CompletableFuture<T> step, Consumer<T> next) {
-        node.loop().when(step, (result, failure) -> {
+        loop.when(step, (result, failure) -> {
             if (result != null) {
                 next.accept(result);
             } else {
@@ -91,9 +102,9 @@ final class StreamChunker {
         if (window.size() >= WINDOW) {
             awaitFirst(dataIds, () -> readNext(source));
         } else if ((slow || isUnprovenInCrowd(source)) && !stored.isDone()) {
-            read(new IncomingChunk(node, null), source);
+            read(new IncomingChunk(disk, buffers, null), source);
         } else {
-            withBuffer(buffer -> read(new IncomingChunk(node, buffer), source));
+            withBuffer(buffer -> read(new IncomingChunk(disk, buffers, buffer), source));
         }
     }
 
@@ -102,11 +113,11 @@ final class StreamChunker {
      * stream of the gateway joins a long queue for buffers only with a whole chunk.
      */
     private boolean isUnprovenInCrowd(UploadSource source) {
-        return source.isPushed() && sizeBytes == 0 && buffers.isCrowded() && IncomingChunk.canUseFile(node);
+        return source.isPushed() && sizeBytes == 0 && buffers.isCrowded() && IncomingChunk.canUseFile(disk, buffers);
     }
 
     private void withBuffer(Consumer<ByteBuffer> use) {
-        after(buffers.acquire(node.loop(), options.timeout()), buffer -> {
+        after(buffers.acquire(loop, options.timeout()), buffer -> {
             if (stored.isDone()) {
                 buffers.release(buffer);
             } else {
@@ -116,16 +127,15 @@ final class StreamChunker {
     }
 
     private void read(IncomingChunk chunk, UploadSource source) {
-        long begunNanos = node.loop().nanoTime();
-        CompletableFuture<@Nullable ByteBuffer> read =
-                source.fill(chunk, node.limits().chunkSizeBytes());
+        long begunNanos = loop.nanoTime();
+        CompletableFuture<@Nullable ByteBuffer> read = source.fill(chunk, buffers.sizeBytes());
         if (source.mayBlock()) {
             checkSpeed(chunk, begunNanos, read);
         }
         read.whenComplete((buffer, failure) -> {
             if (failure == null) {
-                node.loop().execute(() -> {
-                    slow = buffer == null && node.loop().nanoTime() - begunNanos > LONGEST_FILL.toNanos();
+                loop.execute(() -> {
+                    slow = buffer == null && loop.nanoTime() - begunNanos > LONGEST_FILL.toNanos();
                     if (buffer == null) {
                         load(chunk, source);
                     } else {
@@ -142,12 +152,12 @@ final class StreamChunker {
 
     /** Takes the buffer from a slow stream when another upload waits for one. */
     private void checkSpeed(IncomingChunk chunk, long begunNanos, CompletableFuture<?> read) {
-        node.loop().schedule(CHECK_FILL, () -> {
+        loop.schedule(CHECK_FILL, () -> {
             if (!read.isDone()) {
-                double share = (double) (node.loop().nanoTime() - begunNanos) / LONGEST_FILL.toNanos();
-                node.workers().spooling().execute(() -> {
+                double share = (double) (loop.nanoTime() - begunNanos) / LONGEST_FILL.toNanos();
+                workers.spooling().execute(() -> {
                     try {
-                        if (chunk.keepsBuffer(share * node.limits().chunkSizeBytes())) {
+                        if (chunk.keepsBuffer(share * buffers.sizeBytes())) {
                             checkSpeed(chunk, begunNanos, read);
                         }
                     } catch (UnavailableException broken) {
@@ -160,10 +170,9 @@ final class StreamChunker {
 
     /** Gets a buffer for a chunk that a slow stream has completed in a file. */
     private void load(IncomingChunk chunk, UploadSource source) {
-        CompletableFuture<ByteBuffer> loaded = buffers.acquire(node.loop(), options.timeout())
-                .thenApplyAsync(chunk::load, node.workers().spooling());
-        loaded.whenCompleteAsync(
-                (buffer, failure) -> chunk.close(), node.workers().spooling());
+        CompletableFuture<ByteBuffer> loaded =
+                buffers.acquire(loop, options.timeout()).thenApplyAsync(chunk::load, workers.spooling());
+        loaded.whenCompleteAsync((buffer, failure) -> chunk.close(), workers.spooling());
         after(loaded, buffer -> filled(buffer, source));
     }
 
@@ -184,8 +193,7 @@ final class StreamChunker {
 
     private void send(ByteBuffer buffer) {
         int bytes = buffer.remaining();
-        CompletableFuture<ChunkId> id = CompletableFuture.supplyAsync(
-                () -> hash.apply(buffer), node.workers().hashing());
+        CompletableFuture<ChunkId> id = CompletableFuture.supplyAsync(() -> hash.apply(buffer), workers.hashing());
         CompletableFuture<ChunkWrite> write = upload.send(id, buffer);
         CompletableFuture<Void> sent = write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null);
         write.thenCompose(ChunkWrite::awaited).whenComplete((done, failure) -> buffers.replace(buffer, sent));
@@ -216,7 +224,7 @@ final class StreamChunker {
 
     /** Completes with the manifest. Stores index chunks first if the list of chunk ids is too long for it. */
     private void describe() {
-        int chunkSize = node.limits().chunkSizeBytes();
+        int chunkSize = buffers.sizeBytes();
         if (dataIds.size() <= MOST_DIRECT_IDS * ChunkId.BYTES) {
             complete(new Manifest.Chunks(chunkSize, dataIds.toBytes()));
         } else {
@@ -225,12 +233,12 @@ final class StreamChunker {
     }
 
     private void complete(Manifest.Content content) {
-        stored.complete(Manifest.of(upload.pin().upload(), sizeBytes, node.loop(), options, content));
+        stored.complete(Manifest.of(upload.pin().upload(), sizeBytes, loop, options, content));
     }
 
     private void describe(int from, int idsPerIndex, WireWriter indexIds) {
         if (from == dataIds.size()) {
-            complete(new Manifest.Tree(node.limits().chunkSizeBytes(), idsPerIndex, indexIds.toBytes()));
+            complete(new Manifest.Tree(buffers.sizeBytes(), idsPerIndex, indexIds.toBytes()));
             return;
         }
         int length = Math.min(idsPerIndex * ChunkId.BYTES, dataIds.size() - from);

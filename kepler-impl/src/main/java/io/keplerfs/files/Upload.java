@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.replication.ChunkWrite;
 import io.keplerfs.replication.ReplicationQueue;
@@ -34,6 +35,7 @@ final class Upload {
     private static final int MOST_PENDING = 1000;
 
     private final NodeContext node;
+    private final Loop loop;
     private final Pin pin;
     private final PutOptions options;
     private final List<CompletableFuture<Void>> senders = new ArrayList<>();
@@ -53,13 +55,16 @@ final class Upload {
 
     Upload(NodeContext node, Pin pin, PutOptions options) {
         this.node = node;
+        this.loop = node.loop();
         this.pin = pin;
         this.options = options;
     }
 
     /** Stores a stream to its end. Thread-safe. */
     CompletableFuture<Manifest> store(UploadSource source) {
-        return new StreamChunker(node, this, ChunkId::of).store(source);
+        return new StreamChunker(
+                        loop, node.disk(), node.workers(), node.limits().uploadBuffers(), this, ChunkId::of)
+                .store(source);
     }
 
     /** Stores one chunk. Completes when it is durable. Thread-safe. */
@@ -71,7 +76,7 @@ final class Upload {
                         chunk -> send(completedFuture(chunk.id()), bytes)
                                 .thenCompose(write -> write.durable().thenRun(() -> note(chunk, write)))
                                 .thenApply(noted -> chunk),
-                        node.loop()::execute);
+                        loop::execute);
     }
 
     /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
@@ -87,7 +92,7 @@ final class Upload {
 
     /** Pins chunks that the cluster has already. Completes with those that too few of their owners hold. Thread-safe. */
     CompletableFuture<List<ChunkRef>> pinStored(List<ChunkRef> chunks) {
-        return withOwnership(ownership -> new StoredChunkPins(node.loop(), node.rpc())
+        return withOwnership(ownership -> new StoredChunkPins(loop, node.rpc())
                         .pin(chunks, pin, options.durability(), ownership)
                         .thenApply(writes -> noteDurable(chunks, writes)))
                 .thenCompose(tooFewCopies -> tooFewCopies);
@@ -113,13 +118,14 @@ final class Upload {
     }
 
     private <T> CompletableFuture<T> withOwnership(Function<Ownership, T> request) {
-        return node.ownership(options.timeout())
+        return node.views()
+                .awaitOwnership(options.timeout())
                 .thenApplyAsync(
                         ownership -> {
                             firstStage = Math.min(firstStage, ownership.stage());
                             return request.apply(ownership);
                         },
-                        node.loop()::execute);
+                        loop::execute);
     }
 
     /** Records which owners have a durable chunk. */
@@ -150,7 +156,7 @@ final class Upload {
 
     private CompletableFuture<Void> queue(List<QueueRow> tasks) {
         hintsDurable = CompletableFuture.allOf(
-                hintsDurable, node.durableUnlessDiskHangs(node.queue().add(tasks)));
+                hintsDurable, node.disk().durableUnlessDiskHangs(node.queue().add(tasks)));
         tasks.stream().map(QueueRow::target).forEach(hintedOwners::add);
         asked.addAll(hintedOwners);
         return hintsDurable;
@@ -193,7 +199,7 @@ final class Upload {
 
     /** Completes when the hints of {@link #hintLacking} are durable, and those for new owners. Thread-safe. */
     CompletableFuture<Void> awaitHints(Manifest manifest) {
-        return hintNewOwners(manifest).thenComposeAsync(hinted -> hintsDurable, node.loop()::execute);
+        return hintNewOwners(manifest).thenComposeAsync(hinted -> hintsDurable, loop::execute);
     }
 
     /**
@@ -209,7 +215,7 @@ final class Upload {
                                     ? queue(last).thenApply(queued -> List.<QueueRow>of())
                                     : completedFuture(last);
                         },
-                        node.loop()::execute);
+                        loop::execute);
     }
 
     /** If ownership has moved since the first chunk, every new owner gets a hint for every chunk. */
@@ -217,8 +223,13 @@ final class Upload {
         return node.views()
                 .ownership()
                 .filter(now -> now.stage() != firstStage)
-                .map(now -> new ChunkOffsets(node, manifest, pin, GetOptions.defaults())
-                        .hintAll(now, Priority.MOVE, "ownership moved during the upload", this::queue))
+                .map(now -> new ChunkOffsets(node.chunkReader(), manifest, pin, GetOptions.defaults())
+                        .hintAll(
+                                node.chunkHandoff(),
+                                now,
+                                Priority.MOVE,
+                                "ownership moved during the upload",
+                                this::queue))
                 .orElseGet(() -> completedFuture(null));
     }
 
@@ -241,12 +252,11 @@ final class Upload {
 
     /** The upload will never be committed. Releases its references as soon as no chunk is under way any more. Thread-safe. */
     void abandon() {
-        node.loop()
-                .execute(() -> node.loop()
-                        .when(CompletableFuture.allOf(senders.toArray(CompletableFuture[]::new)), (sent, never) -> {
-                            // A fast write is stored here, whether this node is an owner or not.
-                            asked.add(node.rpc().self());
-                            node.chunkHandoff().release(pin.upload(), asked);
-                        }));
+        loop.execute(() ->
+                loop.when(CompletableFuture.allOf(senders.toArray(CompletableFuture[]::new)), (sent, never) -> {
+                    // A fast write is stored here, whether this node is an owner or not.
+                    asked.add(node.rpc().self());
+                    node.chunkHandoff().release(pin.upload(), asked);
+                }));
     }
 }

@@ -29,6 +29,10 @@ final class UploadCommit {
         this.upload = upload;
     }
 
+    Upload upload() {
+        return upload;
+    }
+
     /**
      * The point of no return: from here on the chunks may be needed, even if this node crashes. The hints become durable meanwhile.
      * Called on the loop, where it also completes.

@@ -9,6 +9,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.loop.Futures;
+import io.keplerfs.loop.Loop;
 import io.keplerfs.register.ListResult;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
@@ -29,8 +30,9 @@ final class VersionLister {
     /** Registers that are read at a time. Most have less than 64 KiB. */
     private static final int READ_TOGETHER = 16;
 
-    private final FileServices services;
-    private final NodeContext node;
+    private final CurrentVersionReader current;
+    private final Loop loop;
+    private final RegisterReader reader;
     private final String bucket;
     private final BucketRecord record;
     private final ListOptions options;
@@ -46,9 +48,16 @@ final class VersionLister {
     private int weight;
     private boolean overflowed;
 
-    VersionLister(NodeContext node, FileServices services, String bucket, BucketRecord record, ListOptions options) {
-        this.node = node;
-        this.services = services;
+    VersionLister(
+            Loop loop,
+            RegisterReader reader,
+            CurrentVersionReader current,
+            String bucket,
+            BucketRecord record,
+            ListOptions options) {
+        this.loop = loop;
+        this.reader = reader;
+        this.current = current;
         this.bucket = bucket;
         this.record = record;
         this.options = options;
@@ -100,7 +109,7 @@ final class VersionLister {
     private CompletableFuture<Void> addOlder(String key, VersionId name) {
         RegisterKey register = record.registerOf(bucket, key);
         return read(register)
-                .thenCompose(history -> services.historyReader
+                .thenCompose(history -> current.history()
                         .find(register, history, name)
                         .thenCompose(found -> {
                             if (found.isEmpty() && name.equals(VersionId.NONE)) {
@@ -136,8 +145,8 @@ final class VersionLister {
             return completedFuture(null);
         }
         int limit = options.pageSize() + 1 - versions.size() - prefixes.size();
-        return node.list(bucket, record.shards(), fold, after, limit, false, TIMEOUT)
-                .thenCompose(found -> node.forEach(Lists.partition(found.entries(), READ_TOGETHER), this::addEntries)
+        return reader.list(bucket, record.shards(), fold, after, limit, false, TIMEOUT)
+                .thenCompose(found -> loop.forEach(Lists.partition(found.entries(), READ_TOGETHER), this::addEntries)
                         .thenApply(added -> found.next()))
                 .thenCompose(Futures.ifPresent(key -> addKeys(fold.beyond(key))));
     }
@@ -145,7 +154,7 @@ final class VersionLister {
     private CompletableFuture<Void> addEntries(List<ListResult.Entry> entries) {
         List<Supplier<CompletableFuture<?>>> steps =
                 overflowed ? List.of() : entries.stream().map(this::prepare).toList();
-        return node.forEach(steps, Supplier::get);
+        return loop.forEach(steps, Supplier::get);
     }
 
     /** Begins to read what the entry needs, and returns the step that adds it. */
@@ -162,17 +171,17 @@ final class VersionLister {
     }
 
     private CompletableFuture<History> read(RegisterKey register) {
-        return services.versions.newest(register, TIMEOUT).thenApply(History::of);
+        return current.newest(register, TIMEOUT).thenApply(History::of);
     }
 
     private CompletableFuture<Void> addHistory(
             RegisterKey key, History history, Predicate<HistoryPage> needed, Predicate<StoredVersion> wanted) {
-        return node.forEach(history.items(), item -> {
+        return loop.forEach(history.items(), item -> {
             CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
                     ? completedFuture(List.of(version))
                     : overflowed || !needed.test((HistoryPage) item)
                             ? completedFuture(List.of())
-                            : services.historyReader.read(key, (HistoryPage) item);
+                            : current.history().read(key, (HistoryPage) item);
             return some.thenAccept(found -> found.stream()
                     .filter(wanted)
                     .forEachOrdered(version ->

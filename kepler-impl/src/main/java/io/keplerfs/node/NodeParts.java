@@ -194,13 +194,11 @@ public final class NodeParts {
                 handoff,
                 queue,
                 environment.workers(),
-                environment.limits(),
-                environment.calls());
+                environment.limits());
 
         cluster = new EmbeddedCluster(
                 node,
                 environment.clock(),
-                replacedVersions,
                 new EmbeddedCluster.Admin(
                         new ChunkExplainer(repair, antiEntropy),
                         status,
@@ -209,6 +207,7 @@ public final class NodeParts {
                                 repair,
                                 id -> members.find(id).map(MemberInfo::label).orElse("")),
                         environment.links()),
+                environment.calls(),
                 environment.callbacks());
         new ChunkServer(rpc, store, cluster.uploadRetention());
         GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover);

@@ -125,6 +125,11 @@ public final class Registers {
                 VersionId.notBefore(loop.time().millis(), loop.random().nextLong())));
     }
 
+    /** The caller's own id for a write, or else a new one. */
+    public CompletableFuture<VersionId> chosenOrNewVersion(Optional<VersionId> chosen) {
+        return chosen.map(CompletableFuture::completedFuture).orElseGet(this::newVersion);
+    }
+
     /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */
     public CompletableFuture<ReadResult> read(RegisterKey key, Duration timeout) {
         long deadline = acceptors.deadline(timeout);

@@ -1,5 +1,6 @@
 package io.keplerfs.view;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.loop.Loop;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.OwnerLookup;
@@ -139,6 +140,18 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Completes as soon as this node knows a view. Thread-safe. */
     public CompletableFuture<Ownership> whenKnown() {
         return whenKnown;
+    }
+
+    /** The current ownership. Waits until this node has joined a cluster, but not longer than the timeout. Thread-safe. */
+    public CompletableFuture<Ownership> awaitOwnership(Duration timeout) {
+        Optional<Ownership> now = ownership();
+        if (now.isPresent()) {
+            return CompletableFuture.completedFuture(now.get());
+        }
+        CompletableFuture<Ownership> known = whenKnown.copy();
+        String problem = "this node has not joined a cluster yet. Its health tells why";
+        loop.schedule(timeout, () -> known.completeExceptionally(new UnavailableException(problem)));
+        return known;
     }
 
     /** Completes with the durable knowledge once it meets the condition, or empty after the timeout. Thread-safe. */

@@ -17,7 +17,7 @@ class FileRangeReaderTest {
         for (int stalled = 0; stalled < 100; stalled++) {
             cluster.await(new FileRangeReader(file, 0, content.length).next());
         }
-        assertThat(file.node().limits().readPermits().availablePermits()).isZero();
+        assertThat(file.reader().readPermits().availablePermits()).isZero();
 
         assertThat(cluster.get(1, "a")).isEqualTo(content);
     }

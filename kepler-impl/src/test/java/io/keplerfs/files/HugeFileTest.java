@@ -147,8 +147,7 @@ class HugeFileTest {
                 node.chunkHandoff(),
                 node.queue(),
                 forgetful,
-                large,
-                node.calls());
+                large);
     }
 
     /** Returns the size of the manifest. */
@@ -157,7 +156,10 @@ class HugeFileTest {
         VersionId version = new VersionId(new UUID(1, 1));
         Upload upload = new Upload(node, new Pin(version, VirtualCluster.BUCKET, "huge"), PutOptions.defaults());
         StreamChunker chunker = new StreamChunker(
-                node,
+                node.loop(),
+                node.disk(),
+                node.workers(),
+                node.limits().uploadBuffers(),
                 upload,
                 buffer -> buffer.remaining() == CHUNK
                         ? SyntheticChunks.id(numbers.getAndIncrement())
@@ -166,7 +168,7 @@ class HugeFileTest {
                 "files/huge",
                 new Sparse(bytes),
                 ProgressListener.NONE,
-                node.calls(),
+                new ApplicationCalls("huge"),
                 node.workers().blocking());
         Manifest manifest = cluster.await(chunker.store(source));
         assertThat(upload.owners()).hasSize(1);

@@ -49,8 +49,7 @@ final class LoneNode {
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
-                        VirtualCluster.WEEK),
-                new ApplicationCalls("lone"));
+                        VirtualCluster.WEEK));
         return new FileServices(node, clock.join(), event -> {}, Set::of);
     }
 }

@@ -113,7 +113,7 @@ class PlantedJoinBugsTest {
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         NOTHING_EXPIRES(
                 "files/PartUploadRecords",
-                "expiryMillis(record) <= node.nowMillis()",
+                "expiryMillis(record) <= loop.time().millis()",
                 "false",
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart");
 

@@ -97,7 +97,7 @@ record VersionedBucket(VirtualCluster cluster) {
 
     History history(String key) {
         RegisterKey register = BucketRecord.UNRECORDED.registerOf(BUCKET, key);
-        return History.of(
-                cluster.await(cluster.node(1).parts.readRegister(register)).value());
+        return History.of(cluster.await(cluster.node(1).parts.registerReader().read(register))
+                .value());
     }
 }

@@ -351,6 +351,7 @@ class VersionsTest {
 
         ListResult page = cluster.await(cluster.node(1)
                 .parts
+                .registerReader()
                 .list(BUCKET, BucketRecord.DEFAULT_SHARDS, new Fold("", ""), "", 1000, false, HOUR));
 
         assertThat(page.entries()).hasSizeLessThan(140);

@@ -168,19 +168,18 @@ final class VirtualNode {
                                     : world.ages().upload(),
                             Duration.ofDays(7),
                             VirtualCluster.DAY,
-                            VirtualCluster.WEEK),
-                    new ApplicationCalls(info.label()));
+                            VirtualCluster.WEEK));
             antiEntropy = PlantedRepair.antiEntropy(repair, registers, planted);
             cluster = new EmbeddedCluster(
                     parts,
                     clock,
-                    replaced,
                     new EmbeddedCluster.Admin(
                             new ChunkExplainer(repair, antiEntropy),
                             noStatus(),
                             mock(ClusterViews.class),
                             mock(ClusterRepair.class),
                             SignedLink.Signer.NONE),
+                    new ApplicationCalls(info.label()),
                     Runnable::run);
             new ChunkServer(rpc, store, cluster.uploadRetention());
             audit = new ManifestAudit(repair, cluster.versionChunks());
