@@ -29,7 +29,6 @@ final class RegisterRead {
 
     private final AcceptorClient acceptors;
     private final FastestOwners fastest;
-    private final PlantedRegisterBug plantedBug;
     private final RegisterKey key;
     private final long deadline;
     private final RegisterWrite finisher;
@@ -37,11 +36,9 @@ final class RegisterRead {
     private int attempts;
 
     /** @param finisher a write that keeps the current value. The read has its key and deadline */
-    RegisterRead(
-            AcceptorClient acceptors, FastestOwners fastest, PlantedRegisterBug plantedBug, RegisterWrite finisher) {
+    RegisterRead(AcceptorClient acceptors, FastestOwners fastest, RegisterWrite finisher) {
         this.acceptors = acceptors;
         this.fastest = fastest;
-        this.plantedBug = plantedBug;
         this.key = finisher.task().key();
         this.deadline = finisher.task().deadline();
         this.finisher = finisher;
@@ -138,7 +135,7 @@ final class RegisterRead {
         Ballot newest = newest(found);
         if (!round.won()) {
             retryLater(round.toString());
-        } else if (!isAgreed(round, newest) && plantedBug != PlantedRegisterBug.READ_WITHOUT_FINISHING) {
+        } else if (!isAgreed(round, newest)) {
             finish();
         } else {
             take(found, newest);

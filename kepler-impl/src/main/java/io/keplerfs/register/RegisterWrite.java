@@ -63,7 +63,6 @@ final class RegisterWrite {
     private final AcceptorClient acceptors;
     private final HybridClock clock;
     private final PromiseCache promiseCache;
-    private final PlantedRegisterBug plantedBug;
     private final Task task;
     /** The cluster in which the write was sent last, null before. */
     private @Nullable UUID sentIn;
@@ -79,16 +78,10 @@ final class RegisterWrite {
     private int attempts;
     private Fate fate = Fate.PERHAPS;
 
-    RegisterWrite(
-            AcceptorClient acceptors,
-            HybridClock clock,
-            PromiseCache promiseCache,
-            PlantedRegisterBug plantedBug,
-            Task task) {
+    RegisterWrite(AcceptorClient acceptors, HybridClock clock, PromiseCache promiseCache, Task task) {
         this.acceptors = acceptors;
         this.clock = clock;
         this.promiseCache = promiseCache;
-        this.plantedBug = plantedBug;
         this.task = task;
         this.repeated = task.mayHaveBeenSent();
     }
@@ -144,9 +137,6 @@ final class RegisterWrite {
             fail("this node cannot write to its disk");
         } else if (ballot.isEmpty()) {
             retryLater("the clock of this node waits for its store");
-        } else if (plantedBug == PlantedRegisterBug.REFUSE_TIMES_AHEAD
-                && ballot.get().millis() > acceptors.loop().wallMillis() + 3_600_000) {
-            retryLater("ballot " + ballot.get() + " is ahead of the wall clock");
         } else if (!task.window().contains(ballot.get())) {
             fail(task.window().describe(ballot.get()));
         } else if (firstAttempt && !task.change().needsCurrent() && isNew(ballot.get())) {
@@ -161,8 +151,7 @@ final class RegisterWrite {
      * through another node. The ballots of all later writes are higher than this one.
      */
     private boolean isNew(Ballot ballot) {
-        return plantedBug == PlantedRegisterBug.TRUST_LATE_FIRST_ATTEMPTS
-                || Math.abs(ballot.time() - timeOfId()) <= HybridClock.stamp(Registers.NEW.toMillis());
+        return Math.abs(ballot.time() - timeOfId()) <= HybridClock.stamp(Registers.NEW.toMillis());
     }
 
     /**
@@ -171,7 +160,7 @@ final class RegisterWrite {
      */
     private void acceptWithoutPrepare(OwnerSets ownerSets, Ballot ballot) {
         if (task.change().apply(RegisterValue.NONE) instanceof ChangeFunction.Write write) {
-            RegisterValue value = RegisterValue.first(task.write(), time(ballot, write), write);
+            RegisterValue value = RegisterValue.first(task.write(), ballot.time(), write);
             send(ownerSets, ballot, value, lost -> retryNow(lost.toString()));
         } else {
             prepare(ownerSets, ballot);
@@ -192,18 +181,10 @@ final class RegisterWrite {
             return false;
         }
         RegisterValue current = promise.get().value();
-        ChangeFunction.Decision decision = task.change().apply(current);
-        if (plantedBug == PlantedRegisterBug.REFUSE_FROM_CARRIED && decision instanceof ChangeFunction.Refuse refuse) {
-            result.complete(new ChangeResult.Refused(refuse.reason(), current));
-            return true;
-        }
-        if (!(decision instanceof ChangeFunction.Write write)) {
+        if (!(task.change().apply(current) instanceof ChangeFunction.Write write)) {
             return false;
         }
-        Ballot promised = promise.get().ballot();
-        Ballot ballot = plantedBug == PlantedRegisterBug.CARRY_AT_FRESH_BALLOT
-                ? clock.next().orElse(promised)
-                : promised;
+        Ballot ballot = promise.get().ballot();
         send(ownerSets, ballot, successor(current, ballot, write), lost -> retryNow(lost.toString()));
         return true;
     }
@@ -245,7 +226,7 @@ final class RegisterWrite {
         }
         RegisterValue current = currentOf(round);
         fate = fate(current, round);
-        boolean retried = mayHaveBeenAccepted() && plantedBug != PlantedRegisterBug.RETRY_WITHOUT_MEMORY;
+        boolean retried = mayHaveBeenAccepted();
         boolean happened = chosen || fate == Fate.CURRENT || fate == Fate.SUPERSEDED;
         if (retried && happened) {
             finish(round, ballot, current, fate != Fate.CURRENT);
@@ -257,12 +238,11 @@ final class RegisterWrite {
         }
     }
 
-    private boolean isRemembered(Round round) {
-        return plantedBug != PlantedRegisterBug.TRUST_LATE_FIRST_ATTEMPTS
-                && round.answers(Promised.class).values().stream().anyMatch(Promised::knowsWrite);
+    private static boolean isRemembered(Round round) {
+        return round.answers(Promised.class).values().stream().anyMatch(Promised::knowsWrite);
     }
 
-    private RegisterValue currentOf(Round round) {
+    private static RegisterValue currentOf(Round round) {
         Ballot newest = Ballot.ZERO;
         RegisterValue current = RegisterValue.NONE;
         long fence = 0;
@@ -273,7 +253,7 @@ final class RegisterWrite {
                 current = RegisterValue.decode(promise.value());
             }
         }
-        return plantedBug == PlantedRegisterBug.FORGET_FENCE ? current : current.fenced(fence);
+        return current.fenced(fence);
     }
 
     private Fate fate(RegisterValue current, Round round) {
@@ -281,8 +261,7 @@ final class RegisterWrite {
             return Fate.CURRENT;
         } else if (current.descendsFrom(task.write())) {
             return Fate.SUPERSEDED;
-        } else if (current.namesAllSince(lowestBallotTime())
-                || (plantedBug == PlantedRegisterBug.TRUST_SHORT_LINES && !current.isNone())) {
+        } else if (current.namesAllSince(lowestBallotTime())) {
             return Fate.NEVER;
         }
         // A write that has happened was accepted by a majority, itself or in the ancestors of a later value.
@@ -299,10 +278,7 @@ final class RegisterWrite {
      * the first ballot they were sent with, nor below the time in their ids.
      */
     private boolean isForgotten(long forgottenUpTo) {
-        return forgottenUpTo > 0
-                && (plantedBug == PlantedRegisterBug.IGNORE_TIME_OF_ID
-                        ? forgottenUpTo > firstSent()
-                        : forgottenUpTo >= firstSent());
+        return forgottenUpTo > 0 && forgottenUpTo >= firstSent();
     }
 
     private static boolean isAgreed(Round round) {
@@ -327,7 +303,7 @@ final class RegisterWrite {
             send(round.ownerSets(), ballot, successor(current, ballot, write), this::retryLater);
         } else if (decision instanceof ChangeFunction.Refuse refuse) {
             ChangeResult refused = new ChangeResult.Refused(refuse.reason(), current);
-            if (certain || plantedBug == PlantedRegisterBug.REFUSE_WITHOUT_FINISHING) {
+            if (certain) {
                 result.complete(refused);
             } else {
                 acceptAgain(round, ballot, current, false, won -> result.complete(refused));
@@ -340,14 +316,7 @@ final class RegisterWrite {
     }
 
     private RegisterValue successor(RegisterValue current, Ballot ballot, ChangeFunction.Write write) {
-        RegisterValue before = plantedBug == PlantedRegisterBug.FORGET_ANCESTORS ? current.withoutAncestors() : current;
-        return before.successor(task.write(), time(ballot, write), write);
-    }
-
-    private long time(Ballot ballot, ChangeFunction.Write write) {
-        return plantedBug == PlantedRegisterBug.DELETE_AT_OWN_TIME && write.tombstone()
-                ? acceptors.loop().wallMillis() << 16
-                : ballot.time();
+        return current.successor(task.write(), ballot.time(), write);
     }
 
     /** Sends the write itself. From now on an owner may have it. */

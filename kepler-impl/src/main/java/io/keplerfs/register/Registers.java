@@ -51,25 +51,17 @@ public final class Registers {
     private final Loop loop;
     private final HybridClock clock;
     private final AcceptorClient acceptors;
-    private final PlantedRegisterBug plantedBug;
     private final PromiseCache promiseCache = new PromiseCache();
     private final FastestOwners fastest = new FastestOwners();
 
     public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup) {
-        this(loop, rpc, clock, ownerLookup, ROUND_TIMEOUT, PlantedRegisterBug.NONE);
+        this(loop, rpc, clock, ownerLookup, ROUND_TIMEOUT);
     }
 
-    Registers(
-            Loop loop,
-            Rpc rpc,
-            HybridClock clock,
-            OwnerLookup ownerLookup,
-            Duration roundTimeout,
-            PlantedRegisterBug plantedBug) {
+    public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup, Duration roundTimeout) {
         this.loop = loop;
         this.clock = clock;
         this.acceptors = new AcceptorClient(loop, rpc, ownerLookup, roundTimeout);
-        this.plantedBug = plantedBug;
     }
 
     /**
@@ -135,7 +127,7 @@ public final class Registers {
         long deadline = acceptors.deadline(timeout);
         RegisterWrite finisher =
                 propose(new Task(key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, deadline));
-        return onLoop(new RegisterRead(acceptors, fastest, plantedBug, finisher)::start);
+        return onLoop(new RegisterRead(acceptors, fastest, finisher)::start);
     }
 
     /**
@@ -284,7 +276,7 @@ public final class Registers {
     }
 
     private RegisterWrite propose(Task task) {
-        return new RegisterWrite(acceptors, clock, promiseCache, plantedBug, task);
+        return new RegisterWrite(acceptors, clock, promiseCache, task);
     }
 
     private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {

@@ -56,13 +56,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public record TombstoneRemovalRpc(
-        Loop loop,
-        Rpc rpc,
-        Store store,
-        OwnerLookup ownerLookup,
-        OwnershipStageGate gate,
-        Duration cursorLife,
-        PlantedRegisterBug plantedBug) {
+        Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate, Duration cursorLife) {
     /** Most tombstones in one request. Puts wait for its transaction, which takes a few milliseconds. */
     public static final int MAX_BATCH = 128;
 
@@ -84,11 +78,6 @@ public record TombstoneRemovalRpc(
         boolean agrees(int at) {
             return at < agreed.size() && agreed.get(at);
         }
-    }
-
-    public TombstoneRemovalRpc(
-            Loop loop, Rpc rpc, Store store, OwnerLookup ownerLookup, OwnershipStageGate gate, Duration cursorLife) {
-        this(loop, rpc, store, ownerLookup, gate, cursorLife, PlantedRegisterBug.NONE);
     }
 
     /** Starts to answer. Call it once, before any message can arrive. */
@@ -155,10 +144,9 @@ public record TombstoneRemovalRpc(
         return Futures.all(members, ask).handle((all, someAreSilent) -> votes);
     }
 
-    private List<Tombstone> agreed(List<Tombstone> tombstones, Collection<Vote> votes) {
-        int tolerated = plantedBug == PlantedRegisterBug.SWEEP_WITHOUT_ALL ? 1 : 0;
+    private static List<Tombstone> agreed(List<Tombstone> tombstones, Collection<Vote> votes) {
         return IntStream.range(0, tombstones.size())
-                .filter(at -> votes.stream().filter(vote -> !vote.agrees(at)).count() <= tolerated)
+                .filter(at -> votes.stream().allMatch(vote -> vote.agrees(at)))
                 .mapToObj(tombstones::get)
                 .toList();
     }
@@ -247,10 +235,8 @@ public record TombstoneRemovalRpc(
         return WriteHistory.decode(row.memory()).fence() == 0;
     }
 
-    private void removeRows(Store.Transaction tables, List<RegisterRow> rows) {
-        if (plantedBug != PlantedRegisterBug.SWEEP_WITHOUT_FLOOR) {
-            BallotFloor.raiseAbove(tables, rows);
-        }
+    private static void removeRows(Store.Transaction tables, List<RegisterRow> rows) {
+        BallotFloor.raiseAbove(tables, rows);
         rows.forEach(row -> tables.removeRegister(row.key()));
     }
 }

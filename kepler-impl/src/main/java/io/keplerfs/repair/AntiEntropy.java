@@ -55,7 +55,6 @@ public final class AntiEntropy implements PausableJob {
     private static final Logger log = LoggerFactory.getLogger(AntiEntropy.class);
 
     final ReferenceRepair references;
-    final PlantedRepairBug bug;
 
     private final RepairContext node;
     private final Loop loop;
@@ -87,13 +86,12 @@ public final class AntiEntropy implements PausableJob {
     private Optional<Instant> lastFinished = Optional.empty();
 
     public AntiEntropy(RepairContext node, Registers registers) {
-        this(node, registers, ReplicationQueue.LONG_QUEUE, PlantedRepairBug.NONE);
+        this(node, registers, ReplicationQueue.LONG_QUEUE);
     }
 
-    AntiEntropy(RepairContext node, Registers registers, long maxQueued, PlantedRepairBug bug) {
+    AntiEntropy(RepairContext node, Registers registers, long maxQueued) {
         this.node = node;
         this.loop = node.loop();
-        this.bug = bug;
         this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
         this.references = new ReferenceRepair(node, this::priorityOf, this::followsEviction, maxQueued);
         DigestServer server = new DigestServer(node.store(), node.views(), references, this::lastInformed);
@@ -246,7 +244,7 @@ public final class AntiEntropy implements PausableJob {
     }
 
     private void noteInformed(OwnedPartitions mine) {
-        if (informedEpoch > 0 || !(mine.areEnough(read) || bug == PlantedRepairBug.COLLECT_BEFORE_READING_REFERENCES)) {
+        if (informedEpoch > 0 || !mine.areEnough(read)) {
             return;
         }
         informedView = mine.view();

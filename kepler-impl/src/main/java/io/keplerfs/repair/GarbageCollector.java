@@ -133,12 +133,11 @@ public final class GarbageCollector {
     private boolean wasComparedSince(View view, Due due) {
         int partition = view.ring().partitionOf(due.chunk());
         List<NodeId> owners = view.ring().owners(partition);
-        long since = antiEntropy.bug == PlantedRepairBug.COLLECT_AFTER_OLD_COMPARISON ? 0 : due.sinceMillis();
         long equal = owners.stream()
                 .filter(owner -> owner.equals(node.self())
-                        || antiEntropy.equalSince(Topic.TAKE_REFERENCES, partition, owner) > since)
+                        || antiEntropy.equalSince(Topic.TAKE_REFERENCES, partition, owner) > due.sinceMillis())
                 .count();
-        return equal >= Ring.majority(owners.size()) || antiEntropy.bug == PlantedRepairBug.COLLECT_WITHOUT_COMPARING;
+        return equal >= Ring.majority(owners.size());
     }
 
     /**

@@ -99,8 +99,7 @@ public final class Handover {
 
     private boolean agree(List<NodeId> owners, Predicate<NodeId> agrees) {
         boolean majority = owners.stream().filter(agrees).count() >= Ring.majority(owners.size());
-        return (majority && owners.stream().filter(node.rpc()::reachable).allMatch(agrees))
-                || antiEntropy.bug == PlantedRepairBug.FREE_WITHOUT_VERIFYING;
+        return majority && owners.stream().filter(node.rpc()::reachable).allMatch(agrees);
     }
 
     private CompletableFuture<Void> giveUp(Ownership settled, int partition) {

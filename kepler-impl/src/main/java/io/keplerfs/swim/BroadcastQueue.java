@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -24,12 +23,7 @@ final class BroadcastQueue {
 
     private final Map<NodeId, Broadcast> bySubject = new HashMap<>();
     private final TreeSet<Broadcast> queue = new TreeSet<>(LEAST_SENT);
-    private final boolean neverRemoves;
     private long nextNumber;
-
-    BroadcastQueue(Set<PlantedSwimBug> bugs) {
-        neverRemoves = bugs.contains(PlantedSwimBug.RETRANSMITS_FOR_EVER);
-    }
 
     void tell(Claim claim) {
         Broadcast broadcast = new Broadcast(claim, nextNumber++, GossipCodec.claimBytes(claim));
@@ -69,7 +63,7 @@ final class BroadcastQueue {
     private void sent(Broadcast broadcast, int limit) {
         queue.remove(broadcast);
         broadcast.sent++;
-        if (broadcast.sent < limit || neverRemoves) {
+        if (broadcast.sent < limit) {
             queue.add(broadcast);
         } else {
             bySubject.remove(broadcast.claim.member().id());

@@ -28,8 +28,7 @@ final class Detector {
     private static final int LEAVE_ACKS_WANTED = 3;
 
     private final SwimTimings timings;
-    private final Set<PlantedSwimBug> bugs;
-    private final BroadcastQueue broadcasts;
+    private final BroadcastQueue broadcasts = new BroadcastQueue();
     private final DetectorStats stats = new DetectorStats();
     private final Outbox outbox;
     private final Roster roster;
@@ -46,17 +45,12 @@ final class Detector {
     private boolean departed;
     private long wakeNanos;
 
-    /**
-     * @param bugs empty, except in tests of the simulator
-     */
-    Detector(MemberInfo self, SwimTimings timings, RandomGenerator random, Set<PlantedSwimBug> bugs, long nowNanos) {
-        this.bugs = bugs;
+    Detector(MemberInfo self, SwimTimings timings, RandomGenerator random, long nowNanos) {
         this.timings = timings;
         List<Effect> effects = new ArrayList<>();
-        broadcasts = new BroadcastQueue(bugs);
-        roster = new Roster(self, timings, random, broadcasts, effects::add, bugs);
-        outbox = new Outbox(effects, roster, broadcasts, random.nextLong(), bugs);
-        prober = new Prober(roster, timings, outbox, stats, random, bugs, nowNanos);
+        roster = new Roster(self, timings, random, broadcasts, effects::add);
+        outbox = new Outbox(effects, roster, broadcasts, random.nextLong());
+        prober = new Prober(roster, timings, outbox, stats, random, nowNanos);
         intervalNanos = timings.probeInterval().toNanos();
         nextGossipNanos = nowNanos;
         nextSyncNanos = nowNanos + random.nextLong(timings.syncInterval().toNanos());
@@ -193,7 +187,7 @@ final class Detector {
     /** After a pause of this node, missing answers say nothing about the other members. */
     private void compensateForPause(long nowNanos) {
         long lateNanos = nowNanos - wakeNanos;
-        if (lateNanos > intervalNanos && !bugs.contains(PlantedSwimBug.PAUSE_NOT_FORGIVEN)) {
+        if (lateNanos > intervalNanos) {
             prober.health().worse(1);
             prober.reset();
             roster.suspicions().forEach(suspicion -> suspicion.postpone(lateNanos));
@@ -225,7 +219,7 @@ final class Detector {
         boolean dead = claim.member().state() == MemberState.DEAD;
         if (dead && !isForUs(id) && roster.find(id) == null) {
             roster.addDead(claim, nowNanos);
-        } else if (dead && !bugs.contains(PlantedSwimBug.FULL_STATE_BURIES)) {
+        } else if (dead) {
             apply(new Claim(claim.member().withState(MemberState.SUSPECT), claim.by()), nowNanos);
         } else {
             apply(claim, nowNanos);
@@ -268,16 +262,14 @@ final class Detector {
         MemberInfo self = self();
         boolean accused = claimed.state() != MemberState.ALIVE && claimed.incarnation() >= self.incarnation();
         boolean fromEarlierRun = claimed.state() == MemberState.ALIVE && claimed.incarnation() > self.incarnation();
-        if (isLeaving() || !(accused || fromEarlierRun) || bugs.contains(PlantedSwimBug.NO_REFUTATION)) {
+        if (isLeaving() || !(accused || fromEarlierRun)) {
             return;
         }
         if (accused) {
             stats.refutes.increment();
             prober.health().worse(1);
         }
-        long incarnation = bugs.contains(PlantedSwimBug.REFUTES_WITHOUT_RAISING)
-                ? claimed.incarnation()
-                : Math.min(GossipCodec.MAX_INCARNATION, claimed.incarnation() + 1);
+        long incarnation = Math.min(GossipCodec.MAX_INCARNATION, claimed.incarnation() + 1);
         MemberInfo renewed = new MemberInfo(
                 self.id(), self.label(), self.zone(), self.weight(), self.address(), incarnation, MemberState.ALIVE);
         roster.updateSelf(renewed, "refuting: called " + claimed.state() + " by " + roster.name(claim.by()));
@@ -339,12 +331,10 @@ final class Detector {
         }
         nextRetryNanos = nowNanos + intervalNanos;
         roster.forgetOld(nowNanos);
-        if (!bugs.contains(PlantedSwimBug.DEAD_NOT_RETRIED)) {
-            roster.deadToRetry(nowNanos).ifPresent(dead -> {
-                roster.retryLater(dead, nowNanos);
-                outbox.ping(dead, nowNanos);
-            });
-        }
+        roster.deadToRetry(nowNanos).ifPresent(dead -> {
+            roster.retryLater(dead, nowNanos);
+            outbox.ping(dead, nowNanos);
+        });
     }
 
     private void announceLeave(long nowNanos) {

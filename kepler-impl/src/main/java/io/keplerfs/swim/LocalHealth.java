@@ -1,7 +1,5 @@
 package io.keplerfs.swim;
 
-import java.util.Set;
-
 /**
  * Scores how much this node should distrust its own probes (Lifeguard, section IV-A). The score rises when expected answers do
  * not arrive, and falls with each answer. So a slow node waits longer before it accuses others.
@@ -10,12 +8,7 @@ final class LocalHealth {
     /** Lifeguard's S. The probes of a very slow node take nine times as long. */
     private static final int WORST = 8;
 
-    private final boolean ignored;
     private int score;
-
-    LocalHealth(Set<PlantedSwimBug> bugs) {
-        ignored = bugs.contains(PlantedSwimBug.NO_LOCAL_HEALTH) || bugs.contains(PlantedSwimBug.NO_LIFEGUARD);
-    }
 
     void better() {
         score = Math.max(0, score - 1);
@@ -26,7 +19,7 @@ final class LocalHealth {
     }
 
     int multiplier() {
-        return ignored ? 1 : score + 1;
+        return score + 1;
     }
 
     /** Returns 0 for a node that is well. */

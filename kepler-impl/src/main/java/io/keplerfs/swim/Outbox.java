@@ -5,7 +5,6 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -16,24 +15,17 @@ final class Outbox {
     private final List<Effect> effects;
     private final Roster roster;
     private final BroadcastQueue broadcasts;
-    private final boolean informsAccused;
     private long nextSequence;
 
     /**
      * @param effects list to which the roster adds its effects too, so that their order is kept
      * @param firstSequence a random number, so that a node that has not seen a ping cannot guess its ack
      */
-    Outbox(
-            List<Effect> effects,
-            Roster roster,
-            BroadcastQueue broadcasts,
-            long firstSequence,
-            Set<PlantedSwimBug> bugs) {
+    Outbox(List<Effect> effects, Roster roster, BroadcastQueue broadcasts, long firstSequence) {
         this.effects = effects;
         this.roster = roster;
         this.broadcasts = broadcasts;
         this.nextSequence = firstSequence;
-        informsAccused = !bugs.contains(PlantedSwimBug.NO_BUDDY_PING) && !bugs.contains(PlantedSwimBug.NO_LIFEGUARD);
     }
 
     long nextSequence() {
@@ -74,7 +66,7 @@ final class Outbox {
     /** Returns the claims that fit into the packet. An accusation of the receiver comes first, so that it can refute. */
     List<Claim> claimsFor(NodeId to, Function<List<Claim>, ? extends GossipMessage> packet, long nowNanos) {
         MemberRecord member = roster.find(to);
-        boolean accused = member != null && member.info.state() != MemberState.ALIVE && informsAccused;
+        boolean accused = member != null && member.info.state() != MemberState.ALIVE;
         if (broadcasts.isEmpty() && !accused) {
             return List.of();
         }

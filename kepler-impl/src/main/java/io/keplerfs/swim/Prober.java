@@ -3,7 +3,6 @@ package io.keplerfs.swim;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import java.util.List;
-import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +19,7 @@ final class Prober {
     private final Outbox outbox;
     private final DetectorStats stats;
     private final RelayedPings relayedPings = new RelayedPings();
-    private final LocalHealth health;
-    private final Set<PlantedSwimBug> bugs;
+    private final LocalHealth health = new LocalHealth();
     private final long intervalNanos;
     private @Nullable Probe probe;
     private long nextProbeNanos;
@@ -32,10 +30,7 @@ final class Prober {
             Outbox outbox,
             DetectorStats stats,
             RandomGenerator random,
-            Set<PlantedSwimBug> bugs,
             long nowNanos) {
-        this.bugs = bugs;
-        health = new LocalHealth(bugs);
         this.roster = roster;
         this.timings = timings;
         this.outbox = outbox;
@@ -94,7 +89,7 @@ final class Prober {
     /** Asks three other members, and pings over TCP in case only UDP packets are lost. */
     private void probeIndirectly(Probe current, long nowNanos) {
         MemberRecord target = roster.find(current.target);
-        if (target == null || bugs.contains(PlantedSwimBug.NO_INDIRECT_PROBES)) {
+        if (target == null) {
             return;
         }
         MemberInfo self = roster.self();
@@ -174,8 +169,7 @@ final class Prober {
 
     void relay(GossipMessage.PingRequest request, long nowNanos) {
         long sequence = outbox.nextSequence();
-        if (relayedPings.add(
-                sequence, new RelayedPings.RelayedPing(request, bugs.contains(PlantedSwimBug.LATE_NACK), nowNanos))) {
+        if (relayedPings.add(sequence, new RelayedPings.RelayedPing(request, nowNanos))) {
             outbox.send(
                     GossipAddress.of(request.targetAddress()),
                     request.target(),

@@ -52,8 +52,6 @@ final class RelayedPings {
     static final class RelayedPing {
         private static final double NACK_AT = 0.8;
 
-        private static final double TOO_LATE = 1.1;
-
         final GossipAddress requester;
         final NodeId requesterId;
         final long requesterSequence;
@@ -62,17 +60,14 @@ final class RelayedPings {
         final long endNanos;
         boolean nacked;
 
-        /**
-         * @param late plants a bug for the simulator: the nack is sent after the deadline
-         */
-        RelayedPing(GossipMessage.PingRequest request, boolean late, long nowNanos) {
+        RelayedPing(GossipMessage.PingRequest request, long nowNanos) {
             long waitNanos = request.waitMillis() * 1_000_000L;
             requester = GossipAddress.of(request.sender().address());
             requesterId = request.sender().id();
             requesterSequence = request.sequence();
             target = request.target();
-            nackNanos = nowNanos + (long) ((late ? TOO_LATE : NACK_AT) * waitNanos);
-            endNanos = late ? nackNanos + 1 : nowNanos + waitNanos;
+            nackNanos = nowNanos + (long) (NACK_AT * waitNanos);
+            endNanos = nowNanos + waitNanos;
         }
 
         long dueNanos() {

@@ -57,8 +57,4 @@ final class ReplayGuard {
         run.key = key;
         return run.window.first(counter);
     }
-
-    synchronized int size() {
-        return runs.size();
-    }
 }

@@ -42,7 +42,6 @@ final class Roster {
     private final RandomGenerator random;
     private final Consumer<Effect> effects;
     private final BroadcastQueue broadcasts;
-    private final Set<PlantedSwimBug> bugs;
     private final MemberIndex others;
 
     /** The other members that are dead or have left. */
@@ -62,14 +61,12 @@ final class Roster {
             SwimTimings timings,
             RandomGenerator random,
             BroadcastQueue broadcasts,
-            Consumer<Effect> effects,
-            Set<PlantedSwimBug> bugs) {
+            Consumer<Effect> effects) {
         this.self = self;
         this.timings = timings;
         this.random = random;
         this.broadcasts = broadcasts;
         this.effects = effects;
-        this.bugs = bugs;
         others = new MemberIndex(random);
     }
 
@@ -128,7 +125,7 @@ final class Roster {
             if (state == MemberState.ALIVE || state == MemberState.SUSPECT) {
                 addNew(claim, nowNanos);
             }
-        } else if (overrides(claim, member.info)) {
+        } else if (claim.overrides(member.info)) {
             become(member, claim, nowNanos, reason);
         } else if (state == MemberState.SUSPECT && claim.member().equals(member.info)) {
             confirm(claim);
@@ -144,11 +141,7 @@ final class Roster {
         MemberRecord member = new MemberRecord(info, claim.by(), nowNanos);
         others.add(member);
         // At a random position, so that each node probes a new member after half a round on average.
-        probeOrder.add(
-                bugs.contains(PlantedSwimBug.ROUNDS_NOT_SHUFFLED)
-                        ? probeOrder.size()
-                        : nextToProbeIndex + random.nextInt(probeOrder.size() - nextToProbeIndex + 1),
-                member);
+        probeOrder.add(nextToProbeIndex + random.nextInt(probeOrder.size() - nextToProbeIndex + 1), member);
         living++;
         if (info.state() == MemberState.SUSPECT) {
             suspect(info.id(), claim.by(), nowNanos);
@@ -163,9 +156,7 @@ final class Roster {
      */
     void addDead(Claim claim, long nowNanos) {
         long ageNanos = TimeUnit.MINUTES.toNanos(claim.ageMinutes());
-        if (others.size() >= MAX_MEMBERS
-                || ageNanos >= deadMemoryNanos()
-                || bugs.contains(PlantedSwimBug.DEAD_NOT_LEARNED)) {
+        if (others.size() >= MAX_MEMBERS || ageNanos >= timings.deadMemory().toNanos()) {
             return;
         }
         MemberRecord member = new MemberRecord(claim.member(), claim.by(), nowNanos - ageNanos);
@@ -190,21 +181,10 @@ final class Roster {
         shuffleProbeOrder();
     }
 
-    private boolean overrides(Claim claim, MemberInfo member) {
-        MemberInfo claimed = claim.member();
-        boolean isAlive = claimed.state() == MemberState.ALIVE;
-        return claim.overrides(member)
-                || (bugs.contains(PlantedSwimBug.OLD_ACCUSATION_HOLDS)
-                        && claim.isAccusation()
-                        && member.state() == MemberState.ALIVE)
-                || (bugs.contains(PlantedSwimBug.LEFT_COMES_BACK) && isAlive && member.state() == MemberState.LEFT)
-                || (bugs.contains(PlantedSwimBug.REPLAY_REVIVES) && isAlive && member.state() == MemberState.DEAD);
-    }
-
     /** Changes the state of a member. The only method that does. The claim must override what is known. */
     void become(MemberRecord member, Claim claim, long nowNanos, String reason) {
         MemberInfo before = member.info;
-        if (!overrides(claim, before)) {
+        if (!claim.overrides(before)) {
             throw new IllegalStateException("illegal change from " + before + " to " + claim);
         }
         boolean wasLiving = member.isLiving();
@@ -229,7 +209,7 @@ final class Roster {
     }
 
     private void suspect(NodeId id, NodeId by, long nowNanos) {
-        int possibleConfirmations = bugs.contains(PlantedSwimBug.NO_LIFEGUARD) ? 0 : Math.max(0, living - 2);
+        int possibleConfirmations = Math.max(0, living - 2);
         suspicions.put(
                 id,
                 new Suspicion(
@@ -243,9 +223,7 @@ final class Roster {
     /** Counts a further accuser of a suspect, and broadcasts it if it is new. */
     private void confirm(Claim claim) {
         Suspicion suspicion = suspicions.get(claim.member().id());
-        if (suspicion != null
-                && !bugs.contains(PlantedSwimBug.SUSPICION_NEVER_SHRINKS)
-                && suspicion.confirm(claim.by())) {
+        if (suspicion != null && suspicion.confirm(claim.by())) {
             broadcasts.tell(claim);
         }
     }
@@ -284,9 +262,6 @@ final class Roster {
 
     private void shuffleProbeOrder() {
         nextToProbeIndex = 0;
-        if (bugs.contains(PlantedSwimBug.ROUNDS_NOT_SHUFFLED)) {
-            return;
-        }
         for (int i = probeOrder.size() - 1; i > 0; i--) {
             Collections.swap(probeOrder, i, random.nextInt(i + 1));
         }
@@ -325,7 +300,7 @@ final class Roster {
         Set<MemberRecord> forgotten = new HashSet<>();
         for (MemberRecord member : deadOrLeft.values()) {
             boolean left = member.info.state() == MemberState.LEFT;
-            long memoryNanos = left ? timings.leftMemory().toNanos() : deadMemoryNanos();
+            long memoryNanos = (left ? timings.leftMemory() : timings.deadMemory()).toNanos();
             if (nowNanos - member.sinceNanos >= memoryNanos) {
                 forgotten.add(member);
             }
@@ -333,12 +308,6 @@ final class Roster {
         if (!forgotten.isEmpty()) {
             forget(forgotten::contains);
         }
-    }
-
-    private long deadMemoryNanos() {
-        return bugs.contains(PlantedSwimBug.DEAD_FORGOTTEN)
-                ? 0
-                : timings.deadMemory().toNanos();
     }
 
     /** Forgets all other members. The host is told that they have left. */

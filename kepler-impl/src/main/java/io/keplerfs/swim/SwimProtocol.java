@@ -8,7 +8,6 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,19 +38,17 @@ final class SwimProtocol {
     /**
      * @param local its threads are not used
      * @param card returns the host's present cluster card
-     * @param bugs empty, except in tests of the simulator
      */
     SwimProtocol(
             Membership.Local local,
             SwimTimings timings,
             Supplier<ClusterCard> card,
             EnvelopeCodec codec,
-            Set<PlantedSwimBug> bugs,
             long nowNanos) {
         this.card = card;
         this.codec = codec;
         firstSelf = local.self();
-        detector = new Detector(firstSelf, timings, local.random(), bugs, nowNanos);
+        detector = new Detector(firstSelf, timings, local.random(), nowNanos);
         List<GossipAddress> seeds =
                 local.seeds().stream().map(GossipAddress::parse).toList();
         discovery = new PeerDiscovery(timings, firstSelf.id(), seeds, nowNanos);

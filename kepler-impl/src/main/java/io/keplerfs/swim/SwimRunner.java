@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +87,7 @@ final class SwimRunner implements AutoCloseable {
         this.seal = seal;
         codec = new EnvelopeCodec(seal, new DropLog(counters, nanoClock));
         timings = SwimTimings.of(local.network(), local.probeInterval(), local.probeTimeout());
-        protocol = new SwimProtocol(local, timings, host::card, codec, Set.of(), nanoClock.getAsLong());
+        protocol = new SwimProtocol(local, timings, host::card, codec, nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
         provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads()));

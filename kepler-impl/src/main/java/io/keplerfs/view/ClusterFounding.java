@@ -86,7 +86,7 @@ public final class ClusterFounding {
         this.replication = replication;
         this.rules = rules;
         this.cardChanged = cardChanged;
-        this.vote = new FoundingVote(loop, self.id(), views.plantedBug());
+        this.vote = new FoundingVote(loop, self.id());
     }
 
     /** Starts to found or to look for a cluster. Call it on the loop, once, after {@link Views#load}. */

@@ -36,17 +36,15 @@ final class FoundingVote {
 
     private final Loop loop;
     private final NodeId self;
-    private final PlantedViewBug plantedBug;
     private final Map<NodeId, Heard> heard = new HashMap<>();
     private volatile @Nullable NodeId choice;
     private long chosenNanos;
 
     private record Heard(ClusterCard card, long atNanos) {}
 
-    FoundingVote(Loop loop, NodeId self, PlantedViewBug plantedBug) {
+    FoundingVote(Loop loop, NodeId self) {
         this.loop = loop;
         this.self = self;
-        this.plantedBug = plantedBug;
     }
 
     /** The node that this one votes for. Empty while it knows no candidate. Thread-safe. */
@@ -69,7 +67,7 @@ final class FoundingVote {
         heard.values().removeIf(other -> isOlder(other, KEPT));
         NodeId before = choice;
         boolean bound = before != null && !before.equals(self) && isCandidate(before);
-        if (bound && plantedBug != PlantedViewBug.TAKES_VOTES_BACK) {
+        if (bound) {
             return false;
         }
         NodeId after = Stream.concat(mayFound ? Stream.of(self) : Stream.empty(), heard.keySet().stream())

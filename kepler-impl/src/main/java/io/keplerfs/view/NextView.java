@@ -34,16 +34,13 @@ final class NextView {
     private static final Logger log = LoggerFactory.getLogger(NextView.class);
 
     private final ViewPolicy policy;
-    private final PlantedViewBug plantedBug;
     /** Since when each member has been dead without a break. A restart counts from zero, which only delays an eviction. */
     private final Map<NodeId, Long> deadSinceNanos = new HashMap<>();
     /** New nodes that the log has named, because a live member has their label. */
     private final Set<NodeId> keptOut = new HashSet<>();
 
-    NextView(ViewPolicy policy, PlantedViewBug plantedBug) {
-
+    NextView(ViewPolicy policy) {
         this.policy = policy;
-        this.plantedBug = plantedBug;
     }
 
     /** @param members the members that the membership knows */
@@ -123,13 +120,11 @@ final class NextView {
     Map<NodeId, Eviction> evictions(View current, long nowNanos) {
         List<NodeId> dead =
                 current.ids().stream().filter(deadSinceNanos::containsKey).toList();
-        boolean careful = plantedBug != PlantedViewBug.EVICTS_BELOW_N;
         boolean wholeZone = wholeZoneIsDead(current, dead);
         return Maps.toMap(dead, id -> {
-            if (careful && !policy.allowsWithout(id, current)) {
+            if (!policy.allowsWithout(id, current)) {
                 return Eviction.Blocked.TOO_FEW_NODES;
-            } else if (careful
-                    && dead.size() * LARGEST_DEAD_FRACTION > current.members().size()) {
+            } else if (dead.size() * LARGEST_DEAD_FRACTION > current.members().size()) {
                 return Eviction.Blocked.TOO_MANY_DEAD;
             }
             Duration left = policy.evictAfter().minusNanos(nowNanos - deadSinceNanos.getOrDefault(id, nowNanos));

@@ -164,7 +164,7 @@ public final class RegisterTransfer {
                 .mapToObj(ownership.current()::ownerSets)
                 .flatMap(List::stream)
                 .distinct()
-                .filter(owners -> !hasMergedEnoughOf(owners))
+                .filter(owners -> !Ownership.isMajority(owners, merged::contains))
                 .flatMap(List::stream)
                 .toList();
         if (sources.isEmpty()) {
@@ -187,12 +187,6 @@ public final class RegisterTransfer {
         return !needed
                 && Arrays.stream(partitions).allMatch(partition -> ownership.newcomersSuffice(partition, willBeReady))
                 && !ownership.isSynced();
-    }
-
-    private boolean hasMergedEnoughOf(List<NodeId> oldOwners) {
-        return views.plantedBug() == PlantedViewBug.MERGES_FROM_ONE
-                ? oldOwners.stream().anyMatch(merged::contains)
-                : Ownership.isMajority(oldOwners, merged::contains);
     }
 
     private void pull(NodeId old, long forStage) {
@@ -264,10 +258,7 @@ public final class RegisterTransfer {
 
     private CompletableFuture<WireWriter> answerPull(NodeId from, long asked, @Nullable RegisterKey cursor) {
         Ownership ownership = views.known().orElse(null);
-        boolean tooEarly = views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
-                && ownership != null
-                && ownership.stage() < asked;
-        if (ownership == null || (ownership.stage() != asked && !tooEarly)) {
+        if (ownership == null || ownership.stage() != asked) {
             return CompletableFuture.completedFuture(new WireWriter().bool(true));
         }
         lastPageNanos = loop.nanoTime();
@@ -285,8 +276,7 @@ public final class RegisterTransfer {
                 tables,
                 cursor,
                 before,
-                partition -> views.plantedBug() == PlantedViewBug.SERVES_BEFORE_ENTERING
-                        || (before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition)));
+                partition -> before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition));
         WireWriter out = new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow);
         return out.optional(page.next(), WireWriter::register)
                 .list(page.rows(), (to, row) -> to.int64(tables.stampOf(row.key())));

@@ -90,7 +90,7 @@ public final class ViewProposer {
         this.views = views;
         this.registers = registers;
         this.membership = membership;
-        this.rules = new NextView(policy, views.plantedBug());
+        this.rules = new NextView(policy);
     }
 
     /** Starts to look at the membership. Call it on the loop, once. */
@@ -199,11 +199,7 @@ public final class ViewProposer {
             log.info("proposing {}", proposal);
         }
         lastProposal = proposal;
-        if (views.plantedBug() == PlantedViewBug.MINORITY_DECIDES) {
-            adopt(current, proposal);
-        } else {
-            decide(current, proposal);
-        }
+        decide(current, proposal);
     }
 
     private void decide(View current, View proposal) {

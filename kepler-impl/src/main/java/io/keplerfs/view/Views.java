@@ -42,7 +42,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private final StoredOwnership stored;
     private final ViewGossip gossip;
     private final FormerClusters formerClusters;
-    private final PlantedViewBug plantedBug;
     private final List<Consumer<Ownership>> listeners = new ArrayList<>();
     private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
 
@@ -61,11 +60,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
 
     public Views(Loop loop, Rpc rpc, Store store) {
-        this(loop, rpc, store, PlantedViewBug.NONE);
-    }
-
-    Views(Loop loop, Rpc rpc, Store store, PlantedViewBug plantedBug) {
-        this.plantedBug = plantedBug;
         this.loop = loop;
         this.self = rpc.self();
         this.store = store;
@@ -89,11 +83,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             leave(null, applied);
         }
         gossip.start();
-    }
-
-    /** The bug that a test has planted in this package. */
-    PlantedViewBug plantedBug() {
-        return plantedBug;
     }
 
     /** Exchanges knowledge with other nodes. */
@@ -257,8 +246,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         if (changingCluster || !offered.current().clusterId().equals(clusterId)) {
             return;
         }
-        Ownership both = newest == null ? offered : newest.merge(offered);
-        Ownership merged = plantedBug == PlantedViewBug.SETTLES_AT_ONCE ? Ownership.settled(both.newest()) : both;
+        Ownership merged = newest == null ? offered : newest.merge(offered);
         if (merged.equals(newest)) {
             return;
         }
@@ -424,7 +412,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      * learnt what every survivor knows.
      */
     void force(List<ViewMember> survivors) {
-        Ownership forced = Objects.requireNonNull(newest, "no view to force").forced(survivors);
-        learn(plantedBug == PlantedViewBug.FORCES_WITHOUT_BRIDGE ? Ownership.settled(forced.newest()) : forced);
+        learn(Objects.requireNonNull(newest, "no view to force").forced(survivors));
     }
 }

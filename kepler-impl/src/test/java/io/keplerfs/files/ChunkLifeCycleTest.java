@@ -17,6 +17,8 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkRef;
 import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.spi.DiskFullException;
@@ -420,8 +422,14 @@ class ChunkLifeCycleTest {
         assertThat(cluster.isLive(2, chunks(content(2)).get(0))).isTrue();
     }
 
-    private static void missedReferences(String fault) {
-        VirtualCluster cluster = new VirtualCluster(3, fault);
+    private static void assertFailsWith(String bug, PatchedCode.Scenario scenario) {
+        PatchedCode patched = Patch.named(bug).plant();
+
+        assertThatThrownBy(() -> patched.run(scenario)).as(bug).isInstanceOf(AssertionError.class);
+    }
+
+    private static void missedReferences() {
+        VirtualCluster cluster = new VirtualCluster(3);
         cluster.pass(Duration.ofSeconds(5));
         byte[] content = content(1);
         cluster.put(1, "a", content);
@@ -442,18 +450,17 @@ class ChunkLifeCycleTest {
 
     @Test
     void anOwnerThatMissedReferencesLearnsThemFromTheOthersBeforeItCollects() {
-        missedReferences("NONE");
+        missedReferences();
     }
 
     @Test
     void anOwnerThatReliesOnAnOldComparisonIsCaught() {
-        assertThatThrownBy(() -> missedReferences("COLLECT_AFTER_OLD_COMPARISON"))
-                .isInstanceOf(AssertionError.class);
+        assertFailsWith("COLLECT_AFTER_OLD_COMPARISON", ChunkLifeCycleTest::missedReferences);
     }
 
     @Test
     void anOwnerThatCollectsWithoutComparingIsCaught() {
-        assertThatThrownBy(() -> missedReferences("COLLECT_WITHOUT_COMPARING")).isInstanceOf(AssertionError.class);
+        assertFailsWith("COLLECT_WITHOUT_COMPARING", ChunkLifeCycleTest::missedReferences);
     }
 
     @ParameterizedTest
@@ -625,8 +632,8 @@ class ChunkLifeCycleTest {
         assertThat(cluster.trashBytes()).isZero();
     }
 
-    private static void newOwnersThatKnowNothing(String fault) {
-        VirtualCluster cluster = new VirtualCluster(3, fault);
+    private static void newOwnersThatKnowNothing() {
+        VirtualCluster cluster = new VirtualCluster(3);
         byte[] content = new byte[40 * VirtualNode.CHUNK];
         new Random(7).nextBytes(content);
         cluster.put(1, "a", content);
@@ -667,17 +674,16 @@ class ChunkLifeCycleTest {
 
     @Test
     void newOwnersCollectNothingBeforeTheyHaveReadTheReferencesOfTheOldOnes() {
-        newOwnersThatKnowNothing("NONE");
+        newOwnersThatKnowNothing();
     }
 
     @Test
     void newOwnersThatCollectBeforeTheyHaveReadReferencesAreCaught() {
-        assertThatThrownBy(() -> newOwnersThatKnowNothing("COLLECT_BEFORE_READING_REFERENCES"))
-                .isInstanceOf(AssertionError.class);
+        assertFailsWith("COLLECT_BEFORE_READING_REFERENCES", ChunkLifeCycleTest::newOwnersThatKnowNothing);
     }
 
-    private static void departing(String fault) {
-        VirtualCluster cluster = new VirtualCluster(3, fault);
+    private static void departing() {
+        VirtualCluster cluster = new VirtualCluster(3);
         byte[] content = new byte[40 * VirtualNode.CHUNK];
         new Random(8).nextBytes(content);
         cluster.put(1, "a", content);
@@ -714,11 +720,11 @@ class ChunkLifeCycleTest {
 
     @Test
     void aCopyStaysOnANodeThatIsNoOwnerUntilItsOwnersHaveThem() {
-        departing("NONE");
+        departing();
     }
 
     @Test
     void aNodeThatFreesItsCopiesUncheckedIsCaught() {
-        assertThatThrownBy(() -> departing("FREE_WITHOUT_VERIFYING")).isInstanceOf(AssertionError.class);
+        assertFailsWith("FREE_WITHOUT_VERIFYING", ChunkLifeCycleTest::departing);
     }
 }

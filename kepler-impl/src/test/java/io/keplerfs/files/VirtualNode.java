@@ -18,7 +18,6 @@ import io.keplerfs.repair.GarbageCollector;
 import io.keplerfs.repair.Handover;
 import io.keplerfs.repair.ManifestAudit;
 import io.keplerfs.repair.OwnershipChange;
-import io.keplerfs.repair.PlantedRepair;
 import io.keplerfs.repair.RepairContext;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.replication.Bandwidth;
@@ -136,7 +135,6 @@ final class VirtualNode {
         ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
         RepairContext repair = new RepairContext(
                 process, rpc, store, views, delivery, queue, bandwidth, world.ages(), () -> cluster.uploadNeedCheck());
-        String planted = commitsWhenever() || world.fault().equals(NO_PERIODIC_JOBS) ? "NONE" : world.fault();
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
         founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
@@ -169,7 +167,7 @@ final class VirtualNode {
                             Duration.ofDays(7),
                             VirtualCluster.DAY,
                             VirtualCluster.WEEK));
-            antiEntropy = PlantedRepair.antiEntropy(repair, registers, planted);
+            antiEntropy = new AntiEntropy(repair, registers);
             cluster = new EmbeddedCluster(
                     parts,
                     clock,

@@ -37,7 +37,7 @@ final class ComparingNode {
                 UploadsElsewhere::new);
         // These nodes have no registers, so they need no clock for ballots.
         Registers registers = new Registers(loop, rpc, null, views);
-        antiEntropy = new AntiEntropy(context, registers, maxQueued, PlantedRepairBug.NONE);
+        antiEntropy = new AntiEntropy(context, registers, maxQueued);
         explainer = new ChunkExplainer(context, antiEntropy);
     }
 

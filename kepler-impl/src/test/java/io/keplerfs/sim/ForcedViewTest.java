@@ -3,7 +3,6 @@ package io.keplerfs.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.SimNetwork.Weather;
-import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.view.View;
 import io.keplerfs.view.ViewAdmin;
@@ -18,6 +17,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,21 +39,19 @@ class ForcedViewTest {
     @Test
     void aForcedViewServesTheDataOfEverySurvivorAndDoesNotFork() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            assertThat(new Story(seed, ViewBug.NONE).wrongAnswers())
-                    .as("seed %d", seed)
-                    .isEmpty();
+            assertThat(new Story(seed).wrongAnswers()).as("seed %d", seed).isEmpty();
         }
     }
 
+    @Tag("long")
     @Test
     void withoutTheBridgeItIsNot() {
-        long seed = 0;
-        while (seed < SEEDS * 8L
-                && new Story(seed, ViewBug.FORCES_WITHOUT_BRIDGE).wrongAnswers().isEmpty()) {
-            seed++;
-        }
-        System.out.println("FORCES_WITHOUT_BRIDGE found after seeds: " + (seed + 1));
-        assertThat(seed).isLessThan(SEEDS * 8L);
+        String bug = "FORCES_WITHOUT_BRIDGE";
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(bug, 1, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     /** The run of one seed. */
@@ -64,9 +62,9 @@ class ForcedViewTest {
         private final Map<RegisterKey, String> expected = new HashMap<>();
         private final List<String> wrong = new ArrayList<>();
 
-        Story(long seed, ViewBug bug) {
+        Story(long seed) {
             random = new Random(seed);
-            script = new ViewScript(seed, SIZE, bug, NEVER).form(ALL);
+            script = new ViewScript(seed, SIZE, NEVER).form(ALL);
             Collections.shuffle(order, random);
         }
 

@@ -38,7 +38,6 @@ final class FoundingSchedule implements ViewNode.World {
 
     private final SimLoop loop;
     private final SimNetwork network;
-    private final ViewBug bug;
     private final SplittableRandom random;
     private final double loss;
     private final int slowestMillis;
@@ -128,8 +127,7 @@ final class FoundingSchedule implements ViewNode.World {
         }
     }
 
-    FoundingSchedule(long seed, ViewBug bug) {
-        this.bug = bug;
+    FoundingSchedule(long seed) {
         loop = new SimLoop(seed);
         network = new SimNetwork(loop, Weather.FINE);
         random = loop.fork();
@@ -182,7 +180,7 @@ final class FoundingSchedule implements ViewNode.World {
 
     @Override
     public ViewBug bug() {
-        return bug;
+        return ViewBug.NONE;
     }
 
     @Override

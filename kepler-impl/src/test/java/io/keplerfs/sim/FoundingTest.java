@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.rpc.Rpc;
 import io.keplerfs.sim.SimNetwork.Weather;
-import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -20,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts nodes that have no cluster yet, and counts their clusters. */
@@ -69,7 +68,7 @@ class FoundingTest {
     @Test
     void nodesWithOneNameForAllFoundOneCluster() {
         for (int seed = 0; seed < SCHEDULES; seed++) {
-            FoundingSchedule schedule = new FoundingSchedule(seed, ViewBug.NONE);
+            FoundingSchedule schedule = new FoundingSchedule(seed);
 
             assertThat(schedule.run()).as("seed %d: %s", seed, schedule).hasSize(1);
             assertThat(schedule.allHaveWritten())
@@ -78,14 +77,18 @@ class FoundingTest {
         }
     }
 
+    @Tag("long")
     @Test
     void aSecondClusterIsFoundedIfVotesAreTakenBack() {
-        assertThat(IntStream.range(0, SEEDS)
-                        .anyMatch(seed -> new FoundingSchedule(seed, ViewBug.TAKES_VOTES_BACK)
-                                        .run()
-                                        .size()
-                                > 1))
-                .isTrue();
+        String bug = "TAKES_VOTES_BACK";
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(bug, 26, SEEDS, seed -> {
+                    int clusters = new FoundingSchedule(seed).run().size();
+                    return clusters > 1 ? List.of(clusters + " clusters") : List.of();
+                }));
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @Test

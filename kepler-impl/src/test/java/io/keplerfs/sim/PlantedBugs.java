@@ -4,14 +4,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Bugs that tests plant to prove that the simulation finds them.
+ * Bugs of the simulated disks and moves, which prove that the simulation finds them. A bug of the protocol is a {@link Patch}.
  *
- * @param proposer a bug in the protocol code, by name. NONE for the code as it is
  * @param disk bugs of every node's disk
  * @param move bugs in the move from one view to the next
  */
-record PlantedBugs(String proposer, Set<SimStore.DiskBug> disk, Set<TransferBug> move) {
-    static final PlantedBugs NONE = new PlantedBugs("NONE", Set.of(), Set.of());
+record PlantedBugs(Set<SimStore.DiskBug> disk, Set<TransferBug> move) {
+    static final PlantedBugs NONE = new PlantedBugs(Set.of(), Set.of());
 
     /** A bug in the move from one view to the next. */
     enum TransferBug {
@@ -33,26 +32,20 @@ record PlantedBugs(String proposer, Set<SimStore.DiskBug> disk, Set<TransferBug>
         GATE_NOT_IN_TRANSACTION
     }
 
-    static PlantedBugs of(String proposer) {
-        return new PlantedBugs(proposer, Set.of(), Set.of());
-    }
-
     static PlantedBugs of(SimStore.DiskBug bug) {
-        return new PlantedBugs("NONE", Set.of(bug), Set.of());
+        return new PlantedBugs(Set.of(bug), Set.of());
     }
 
     static PlantedBugs of(TransferBug bug) {
-        return new PlantedBugs("NONE", Set.of(), Set.of(bug));
+        return new PlantedBugs(Set.of(), Set.of(bug));
     }
 
     /** The name of the only bug. */
     String name() {
-        return disk.isEmpty() && move.isEmpty()
-                ? proposer
-                : Stream.concat(disk.stream(), move.stream())
-                        .findFirst()
-                        .orElseThrow()
-                        .name();
+        return Stream.concat(disk.stream(), move.stream())
+                .findFirst()
+                .orElseThrow()
+                .name();
     }
 
     boolean has(TransferBug bug) {

@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.keplerfs.register.Registers;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -10,7 +11,7 @@ import org.slf4j.LoggerFactory;
 /** Hides the warnings of the register package, because a simulation breaks thousands of clocks and disks. */
 final class QuietRegisters implements BeforeAllCallback, AfterAllCallback {
     private static Logger registers() {
-        return (Logger) LoggerFactory.getLogger("io.keplerfs.register");
+        return (Logger) LoggerFactory.getLogger(Registers.class.getPackageName());
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,7 +33,7 @@ class RegisterFigures {
 
     /** Bugs that random runs need not find. For each there is a scenario that fails with it. */
     private static final Map<String, String> RARE = Map.of(
-            "TRUST_LATE_FIRST_ATTEMPTS", "aFirstAttemptThatArrivesAfterItsRepetitionChangesNothing",
+            "TRUST_LATE_FIRST_ATTEMPTS", "aFirstAttemptThatIsTrustedAfterItsRepetitionHidesALaterWrite",
             "FORGET_ANCESTORS", "aWriteThatWasBuiltOnTwiceIsNotDoneAgain",
             "PROMISE_NOT_SYNCED", "aPromiseOutlivesACrash",
             "CARRY_NOT_SYNCED", "aCachedPromiseOutlivesACrashOfAnOwner",
@@ -76,16 +77,6 @@ class RegisterFigures {
 
     static Stream<Arguments> plantedBugs() {
         return Stream.of(
-                Arguments.of(PlantedBugs.of("RETRY_WITHOUT_MEMORY"), false),
-                Arguments.of(PlantedBugs.of("TRUST_SHORT_LINES"), false),
-                Arguments.of(PlantedBugs.of("FORGET_ANCESTORS"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_WITHOUT_FINISHING"), false),
-                Arguments.of(PlantedBugs.of("READ_WITHOUT_FINISHING"), false),
-                Arguments.of(PlantedBugs.of("DELETE_AT_OWN_TIME"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_TIMES_AHEAD"), false),
-                Arguments.of(PlantedBugs.of("CARRY_AT_FRESH_BALLOT"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_FROM_CARRIED"), false),
-                Arguments.of(PlantedBugs.of("FORGET_FENCE"), false),
                 Arguments.of(PlantedBugs.of(DiskBug.ACK_BEFORE_DURABLE), false),
                 Arguments.of(PlantedBugs.of(DiskBug.PROMISE_NOT_SYNCED), false),
                 Arguments.of(PlantedBugs.of(DiskBug.PROMISE_DROPPED), false),
@@ -102,41 +93,62 @@ class RegisterFigures {
 
     @ParameterizedTest
     @ValueSource(strings = {"SWEEP_WITHOUT_ALL", "SWEEP_WITHOUT_FLOOR"})
-    void aTombstoneDroppedTooSoonIsFound(String plantedBug) {
-        long seed = 0;
-        boolean found = false;
-        while (!found && seed < SEEDS_TO_FIND_A_BUG) {
-            found = !new RegisterSimulation(seed++, false, PlantedBugs.of(plantedBug), true)
-                    .run()
-                    .isEmpty();
-        }
+    void aTombstoneDroppedTooSoonIsFound(String bug) {
+        report(
+                bug,
+                Patch.named(bug)
+                        .plant()
+                        .call(() ->
+                                firstSeed(bug, seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE, true))));
+    }
 
-        Figure.print("register.bug." + plantedBug.toLowerCase(Locale.ROOT) + ".seeds", found ? seed : -1);
-        assertThat(found).isTrue();
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "RETRY_WITHOUT_MEMORY",
+                "TRUST_SHORT_LINES",
+                "FORGET_ANCESTORS",
+                "REFUSE_WITHOUT_FINISHING",
+                "READ_WITHOUT_FINISHING",
+                "DELETE_AT_OWN_TIME",
+                "REFUSE_TIMES_AHEAD",
+                "CARRY_AT_FRESH_BALLOT",
+                "REFUSE_FROM_CARRIED",
+                "FORGET_FENCE"
+            })
+    void aBugOfTheProtocolIsFound(String bug) {
+        report(
+                bug,
+                Patch.named(bug)
+                        .plant()
+                        .call(() -> firstSeed(bug, seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE))));
     }
 
     @ParameterizedTest
     @MethodSource("plantedBugs")
-    void aPlantedBugIsFound(PlantedBugs bugs, boolean moves) {
-        long seed = 0;
-        List<String> violations = List.of();
-        while (violations.isEmpty() && seed < SEEDS_TO_FIND_A_BUG) {
-            violations = new RegisterSimulation(seed++, moves, bugs).run();
-        }
+    void aBugOfTheDisksOrTheMoveIsFound(PlantedBugs bugs, boolean moves) {
+        report(bugs.name(), firstSeed(bugs.name(), seed -> new RegisterSimulation(seed, moves, bugs)));
+    }
 
-        String bug = "register.bug." + bugs.name().toLowerCase(Locale.ROOT);
-        if (!violations.isEmpty()) {
-            Figure.print(bug + ".seeds", seed);
+    private static long firstSeed(String bug, LongFunction<RegisterSimulation> simulation) {
+        return Seeds.hunt(
+                bug, 0, SEEDS_TO_FIND_A_BUG, seed -> simulation.apply(seed).run());
+    }
+
+    private static void report(String name, long firstSeed) {
+        String bug = "register.bug." + name.toLowerCase(Locale.ROOT);
+        if (firstSeed >= 0) {
+            Figure.print(bug + ".seeds", firstSeed + 1);
         }
-        String story = RARE.get(bugs.name());
+        String story = RARE.get(name);
         if (story != null) {
             assertThat(RegisterScenarioTest.class.getDeclaredMethods())
-                    .as("the story of %s", bugs.name())
+                    .as("the story of %s", name)
                     .anyMatch(method -> method.getName().equals(story));
             Figure.print(bug + ".scenarios", 1);
         }
-        assertThat(!violations.isEmpty() || story != null)
-                .as("%s in %d seeds", bugs, seed)
+        assertThat(firstSeed >= 0 || story != null)
+                .as("%s in %d seeds", name, SEEDS_TO_FIND_A_BUG)
                 .isTrue();
     }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,17 +43,16 @@ class RegisterScenarioTest {
 
     @Test
     void aWriteThatWasBuiltOnTwiceIsNotDoneAgain() {
-        assertThat(retryOfAWriteThatWasBuiltOnTwice(PlantedBugs.NONE)).isInstanceOf(ChangeResult.Done.class);
-        assertThat(retryOfAWriteThatWasBuiltOnTwice(PlantedBugs.NONE))
-                .extracting(result -> ((ChangeResult.Done) result).superseded())
-                .isEqualTo(true);
+        assertThat(retryOfAWriteThatWasBuiltOnTwice().superseded()).isTrue();
 
-        ChangeResult withoutAncestors = retryOfAWriteThatWasBuiltOnTwice(PlantedBugs.of("FORGET_ANCESTORS"));
-        assertThat(((ChangeResult.Done) withoutAncestors).superseded()).isFalse();
+        PatchedCode withoutAncestors = Patch.named("FORGET_ANCESTORS").plant();
+        assertThat(withoutAncestors.call(
+                        () -> retryOfAWriteThatWasBuiltOnTwice().superseded()))
+                .isFalse();
     }
 
-    private static ChangeResult retryOfAWriteThatWasBuiltOnTwice(PlantedBugs bugs) {
-        SimCluster cluster = new SimCluster(bugs);
+    private static ChangeResult.Done retryOfAWriteThatWasBuiltOnTwice() {
+        SimCluster cluster = new SimCluster();
         Set<MessageKind> accept = Set.of(MessageKind.ACCEPT);
         cluster.network.courier(only(accept, 1));
         assertThat(cluster.await(cluster.buildLater(4, 1, SHORT))).isInstanceOf(ChangeResult.Indeterminate.class);
@@ -66,21 +66,28 @@ class RegisterScenarioTest {
         assertThat(cluster.await(cluster.buildLater(5, 3, TIMEOUT))).isInstanceOf(ChangeResult.Done.class);
 
         cluster.network.courier(only(Set.of(MessageKind.PREPARE, MessageKind.ACCEPT), 2, 3));
-        return cluster.await(
+        ChangeResult retry = cluster.await(
                 cluster.at(4).change(KEY, version(1), true, current -> SimCluster.written(1), false, TIMEOUT));
+        assertThat(retry).isInstanceOf(ChangeResult.Done.class);
+        return (ChangeResult.Done) retry;
     }
 
     @Test
     void aWriteWhoseIdIsAheadOfTheClockIsNotDoneTwice() {
-        assertThat(repetitionOfAForgottenWriteWithAnIdAhead(PlantedBugs.NONE))
-                .isInstanceOf(ChangeResult.Indeterminate.class);
-
-        ChangeResult twice = repetitionOfAForgottenWriteWithAnIdAhead(PlantedBugs.of("IGNORE_TIME_OF_ID"));
-        assertThat(twice).isInstanceOf(ChangeResult.Done.class);
+        assertThat(repetitionOfAForgottenWriteWithAnIdAhead()).isInstanceOf(ChangeResult.Indeterminate.class);
     }
 
-    private static ChangeResult repetitionOfAForgottenWriteWithAnIdAhead(PlantedBugs bugs) {
-        SimCluster cluster = new SimCluster(bugs);
+    @Tag("long")
+    @Test
+    void aWriteIsDoneTwiceIfItsRetryIgnoresTheTimeOfItsId() {
+        Patch.named("IGNORE_TIME_OF_ID")
+                .plant()
+                .run(() ->
+                        assertThat(repetitionOfAForgottenWriteWithAnIdAhead()).isInstanceOf(ChangeResult.Done.class));
+    }
+
+    private static ChangeResult repetitionOfAForgottenWriteWithAnIdAhead() {
+        SimCluster cluster = new SimCluster();
         long ahead =
                 cluster.node(4).process().wallMillis() + Duration.ofMinutes(30).toMillis();
         VersionId id = VersionId.notBefore(ahead, 1);
@@ -97,17 +104,23 @@ class RegisterScenarioTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aFirstAttemptThatArrivesAfterItsRepetitionChangesNothing(boolean unconditional) {
+        assertThat(currentAfterALateFirstAttempt(unconditional)).isEqualTo(version(2));
+    }
+
+    @Tag("long")
+    @Test
+    void aFirstAttemptThatIsTrustedAfterItsRepetitionHidesALaterWrite() {
+        PatchedCode trusting = Patch.named("TRUST_LATE_FIRST_ATTEMPTS").plant();
+
+        assertThat(trusting.call(() -> currentAfterALateFirstAttempt(true))).isEqualTo(version(1));
+        assertThat(trusting.call(() -> currentAfterALateFirstAttempt(false))).isEqualTo(version(1));
+    }
+
+    private static VersionId currentAfterALateFirstAttempt(boolean unconditional) {
         ChangeFunction change = unconditional
                 ? ChangeFunction.overwriteWith(new byte[] {1})
                 : current -> new ChangeFunction.Write(new byte[] {1}, false);
-
-        assertThat(currentAfterALateFirstAttempt(PlantedBugs.NONE, change)).isEqualTo(version(2));
-        assertThat(currentAfterALateFirstAttempt(PlantedBugs.of("TRUST_LATE_FIRST_ATTEMPTS"), change))
-                .isEqualTo(version(1));
-    }
-
-    private static VersionId currentAfterALateFirstAttempt(PlantedBugs bugs, ChangeFunction change) {
-        SimCluster cluster = new SimCluster(bugs);
+        SimCluster cluster = new SimCluster();
         cluster.pass(Duration.ofSeconds(2));
         assertThat(cluster.await(cluster.at(4).change(KEY, version(1), true, change, false, TIMEOUT)))
                 .isInstanceOf(ChangeResult.Done.class);

@@ -6,13 +6,11 @@ import io.keplerfs.sim.History.Result;
 import io.keplerfs.sim.PlantedBugs.TransferBug;
 import io.keplerfs.sim.SimStore.DiskBug;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs the production proposer and acceptor in {@link RegisterSimulation}. More seeds: {@code -Dseeds=20000}. One seed
@@ -73,36 +71,54 @@ class RegisterSimulationTest {
         }
     }
 
-    static Stream<Arguments> plantedBugs() {
-        return Stream.of(
-                Arguments.of(PlantedBugs.of("RETRY_WITHOUT_MEMORY"), false),
-                Arguments.of(PlantedBugs.of("TRUST_SHORT_LINES"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_WITHOUT_FINISHING"), false),
-                Arguments.of(PlantedBugs.of("READ_WITHOUT_FINISHING"), false),
-                Arguments.of(PlantedBugs.of(DiskBug.ACK_BEFORE_DURABLE), false),
-                Arguments.of(PlantedBugs.of(DiskBug.PROMISE_DROPPED), false),
-                Arguments.of(PlantedBugs.of(DiskBug.MEMORY_DROPPED), false),
-                Arguments.of(PlantedBugs.of(TransferBug.OLD_MAJORITY_ONLY), true),
-                Arguments.of(PlantedBugs.of(TransferBug.ONE_OLD_OWNER), true),
-                Arguments.of(PlantedBugs.of(TransferBug.HEEDS_PROMISES), true),
-                Arguments.of(PlantedBugs.of("CARRY_AT_FRESH_BALLOT"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_FROM_CARRIED"), false),
-                Arguments.of(PlantedBugs.of("FORGET_FENCE"), false),
-                Arguments.of(PlantedBugs.of("REFUSE_TIMES_AHEAD"), false),
-                Arguments.of(PlantedBugs.of("DELETE_AT_OWN_TIME"), false));
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({
+        "RETRY_WITHOUT_MEMORY, 2",
+        "TRUST_SHORT_LINES, 12",
+        "REFUSE_WITHOUT_FINISHING, 60",
+        "READ_WITHOUT_FINISHING, 22",
+        "CARRY_AT_FRESH_BALLOT, 26",
+        "REFUSE_FROM_CARRIED, 8",
+        "FORGET_FENCE, 18",
+        "REFUSE_TIMES_AHEAD, 60",
+        "DELETE_AT_OWN_TIME, 1"
+    })
+    void aBugOfTheProtocolIsFound(String bug, long knownSeed) {
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(
+                        bug,
+                        knownSeed,
+                        SEEDS_TO_FIND_A_BUG,
+                        seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE).run()));
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @Tag("long")
     @ParameterizedTest
-    @MethodSource("plantedBugs")
-    void aPlantedBugIsFound(PlantedBugs bugs, boolean moves) {
-        long seed = 0;
-        List<String> violations = List.of();
-        while (violations.isEmpty() && seed < SEEDS_TO_FIND_A_BUG) {
-            violations = new RegisterSimulation(seed++, moves, bugs).run();
-        }
+    @CsvSource({"ACK_BEFORE_DURABLE, 4", "PROMISE_DROPPED, 0", "MEMORY_DROPPED, 12"})
+    void aBugOfTheDisksIsFound(DiskBug bug, long knownSeed) {
+        long found = Seeds.hunt(
+                bug,
+                knownSeed,
+                SEEDS_TO_FIND_A_BUG,
+                seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug)).run());
 
-        assertThat(violations).as("%s not found in %d seeds", bugs, seed).isNotEmpty();
-        System.out.println(bugs + " found after seeds: " + seed + ": " + violations.get(0));
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"OLD_MAJORITY_ONLY, 56", "ONE_OLD_OWNER, 397", "HEEDS_PROMISES, 88"})
+    void aBugOfTheMoveIsFound(TransferBug bug, long knownSeed) {
+        long found = Seeds.hunt(
+                bug,
+                knownSeed,
+                SEEDS_TO_FIND_A_BUG,
+                seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug)).run());
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 }

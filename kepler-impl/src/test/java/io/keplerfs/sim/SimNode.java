@@ -4,7 +4,6 @@ import io.keplerfs.register.AcceptorServer;
 import io.keplerfs.register.DamagedRegisters;
 import io.keplerfs.register.HybridClock;
 import io.keplerfs.register.OwnerSets;
-import io.keplerfs.register.PlantedRegisters;
 import io.keplerfs.register.Registers;
 import io.keplerfs.register.TombstoneRemovalRpc;
 import io.keplerfs.rpc.Rpc;
@@ -43,8 +42,7 @@ final class SimNode implements SimHost {
     }
 
     private TombstoneRemovalRpc tombstones(SimOwnership own) {
-        TombstoneRemovalRpc made = PlantedRegisters.tombstones(
-                process, rpc, store, own, own, world.script().bugs().proposer());
+        TombstoneRemovalRpc made = new TombstoneRemovalRpc(process, rpc, store, own, own, Duration.ZERO);
         made.start();
         return made;
     }
@@ -90,13 +88,7 @@ final class SimNode implements SimHost {
         new AcceptorServer(rpc, store, own).start();
         SimProcess life = process;
         HybridClock.open(life, store, id)
-                .thenAccept(clock -> registers = PlantedRegisters.open(
-                        life,
-                        rpc,
-                        clock,
-                        own,
-                        world.roundTimeout(),
-                        world.script().bugs().proposer()));
+                .thenAccept(clock -> registers = new Registers(life, rpc, clock, own, world.roundTimeout()));
         return own;
     }
 

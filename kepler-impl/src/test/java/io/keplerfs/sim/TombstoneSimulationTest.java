@@ -2,10 +2,10 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link RegisterSimulation} with tombstones that are removed after seconds, while clients delete and create. */
@@ -31,15 +31,16 @@ class TombstoneSimulationTest {
 
     @Tag("long")
     @ParameterizedTest
-    @ValueSource(strings = {"SWEEP_WITHOUT_ALL", "SWEEP_WITHOUT_FLOOR"})
-    void aTombstoneDroppedTooSoonIsFound(String plantedBug) {
-        long seed = 0;
-        List<String> violations = List.of();
-        while (violations.isEmpty() && seed < SEEDS_TO_FIND_A_BUG) {
-            violations = new RegisterSimulation(seed++, false, PlantedBugs.of(plantedBug), true).run();
-        }
+    @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 5"})
+    void aTombstoneDroppedTooSoonIsFound(String bug, long knownSeed) {
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(
+                        bug,
+                        knownSeed,
+                        SEEDS_TO_FIND_A_BUG,
+                        seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE, true).run()));
 
-        assertThat(violations).as("%s in %d seeds", plantedBug, seed).isNotEmpty();
-        System.out.println(plantedBug + " found after seeds: " + seed + ": " + violations.get(0));
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 }

@@ -26,7 +26,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ClusterFounding;
 import io.keplerfs.view.Ownership;
-import io.keplerfs.view.PlantedViews;
 import io.keplerfs.view.RegisterTransfer;
 import io.keplerfs.view.ViewAdmin;
 import io.keplerfs.view.ViewMember;
@@ -46,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A node of the view simulation, made of the same parts as a real one. Its disk survives restarts. */
 final class ViewNode implements SimHost {
-    /** Bugs that tests plant to prove that the simulation finds them. */
+    /** Bugs that tests plant around the production code. A bug inside it is a {@link Patch}. */
     enum ViewBug {
         NONE,
         /** While ownership moves, a majority of the old owners is enough. */
@@ -54,19 +53,7 @@ final class ViewNode implements SimHost {
         /** An old owner hands over no registers. */
         NOTHING_SYNCED,
         /** A drained member is removed before its owners have all its data. */
-        DRAINS_UNSEEN,
-        // Those of the package view, see PlantedViewBug:
-        MERGES_FROM_ONE,
-        SERVES_BEFORE_ENTERING,
-        SETTLES_AT_ONCE,
-        EVICTS_BELOW_N,
-        MINORITY_DECIDES,
-        FORCES_WITHOUT_BRIDGE,
-        TAKES_VOTES_BACK;
-
-        String plantedBug() {
-            return compareTo(DRAINS_UNSEEN) <= 0 ? "NONE" : name();
-        }
+        DRAINS_UNSEEN
     }
 
     /** What all nodes of a run share. */
@@ -136,8 +123,7 @@ final class ViewNode implements SimHost {
         SimProcess life = new SimProcess(world.loop(), skewMillis);
         process = life;
         Rpc rpc = world.network().attach(info.id(), life);
-        String plantedBug = world.bug().plantedBug();
-        Views own = PlantedViews.views(life, rpc, store, plantedBug);
+        Views own = new Views(life, rpc, store);
         store.whileStarting(own::load);
         own.ownership().ifPresent(known -> world.knows(this, known));
         own.onChange(known -> world.knows(this, known));

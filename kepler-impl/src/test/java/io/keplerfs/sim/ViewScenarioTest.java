@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.register.ChangeResult;
 import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -21,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tells scenarios of views that random runs meet too rarely. */
@@ -37,8 +37,8 @@ class ViewScenarioTest {
     }
 
     /** One old owner has not heard of the transition, so a row that is merged from it may still change. */
-    private static String readAfterALateEntry(ViewBug bug) {
-        ViewScript script = new ViewScript(4, bug, NEVER).form(0, 1, 2);
+    private static String readAfterALateEntry() {
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
         RegisterKey key = ViewScript.keyOwnedBy(Set.of(id(1), id(2), id(3)), 4);
         script.uninformed.addAll(Set.of(id(0), id(2)));
         script.hidden.remove(id(3));
@@ -59,7 +59,7 @@ class ViewScenarioTest {
 
     @Test
     void readsAndWritesWaitUntilTheirNodeKnowsAView() {
-        ViewScript script = new ViewScript(2, ViewBug.NONE, NEVER).form(0);
+        ViewScript script = new ViewScript(2, NEVER).form(0);
         RegisterKey key = new RegisterKey("photos", 0, "sunset.jpg");
         script.node(1).start();
         script.await(() -> script.node(1).registers() != null);
@@ -75,17 +75,19 @@ class ViewScenarioTest {
 
     @Test
     void aWriteOfAnOwnerThatEntersLateIsNotLost() {
-        assertThat(readAfterALateEntry(ViewBug.NONE)).isEqualTo("late");
+        assertThat(readAfterALateEntry()).isEqualTo("late");
     }
 
+    @Tag("long")
     @Test
     void aWriteIsLostIfOwnersAreMergedFromBeforeTheyHaveEntered() {
-        assertThat(readAfterALateEntry(ViewBug.SERVES_BEFORE_ENTERING)).isEmpty();
+        assertThat(Patch.named("SERVES_BEFORE_ENTERING").plant().call(ViewScenarioTest::readAfterALateEntry))
+                .isEmpty();
     }
 
     /** Two of five nodes survive, with three copies of each register. Only one of them has the value of the key. */
-    private static String readAfterForcing(ViewBug bug) {
-        ViewScript script = new ViewScript(5, bug, NEVER).form(0, 1, 2, 3, 4);
+    private static String readAfterForcing() {
+        ViewScript script = new ViewScript(5, NEVER).form(0, 1, 2, 3, 4);
         RegisterKey key = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(2)), 5);
         script.node(2).crash();
         assertThat(script.put(0, key, "kept")).isInstanceOf(ChangeResult.Done.class);
@@ -107,17 +109,19 @@ class ViewScenarioTest {
 
     @Test
     void aForcedViewServesTheDataOfEverySurvivorAndLostNodesReturnEmpty() {
-        assertThat(readAfterForcing(ViewBug.NONE)).isEqualTo("kept");
+        assertThat(readAfterForcing()).isEqualTo("kept");
     }
 
+    @Tag("long")
     @Test
     void withoutTheBridgeAForcedViewLosesTheDataOfOneSurvivor() {
-        assertThat(readAfterForcing(ViewBug.FORCES_WITHOUT_BRIDGE)).isEmpty();
+        assertThat(Patch.named("FORCES_WITHOUT_BRIDGE").plant().call(ViewScenarioTest::readAfterForcing))
+                .isEmpty();
     }
 
     @Test
     void aLostMajorityThatReturnsAndDecidesOnDoesNotForkTheCluster() {
-        ViewScript script = new ViewScript(6, ViewBug.NONE, NEVER).form(0, 1, 2, 3, 4);
+        ViewScript script = new ViewScript(6, NEVER).form(0, 1, 2, 3, 4);
         for (int lost = 2; lost < 5; lost++) {
             script.node(lost).crash();
         }
@@ -155,7 +159,7 @@ class ViewScenarioTest {
 
     @Test
     void aViewIsForcedOnlyWhenAMajorityIsLostAndAllLiveNodesAreNamed() {
-        ViewScript script = new ViewScript(5, ViewBug.NONE, NEVER).form(0, 1, 2, 3, 4);
+        ViewScript script = new ViewScript(5, NEVER).form(0, 1, 2, 3, 4);
 
         assertRefused(script, List.of(id(0), id(1)), "not dead and not named");
         assertRefused(script, List.of(id(0), id(1), id(2), id(3), id(4)), "A forced view is not needed");
@@ -174,7 +178,7 @@ class ViewScenarioTest {
 
     @Test
     void aDrainedNodeLeavesStaysOutAndComesBackOnRequest() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2, 3);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2, 3);
         RegisterKey key = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(3)), 4);
         script.put(0, key, "moved");
 
@@ -195,7 +199,7 @@ class ViewScenarioTest {
 
     @Test
     void aDrainIsRefusedWhenTooFewOwnersWouldRemainAndCanBeCancelled() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2, 3);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2, 3);
         script.put(0, ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(3)), 4), "here");
         script.run(Duration.ofSeconds(1));
         script.node(0).crash();
@@ -215,7 +219,7 @@ class ViewScenarioTest {
 
     @Test
     void aMemberThatARestartedProposerNeverMetAliveIsEvictedAllTheSame() {
-        ViewScript script = new ViewScript(5, ViewBug.NONE, SOON).form(0, 1, 2, 3, 4);
+        ViewScript script = new ViewScript(5, SOON).form(0, 1, 2, 3, 4);
         script.node(4).crash();
         script.hidden.add(id(4));
         for (int each = 0; each < 4; each++) {
@@ -235,7 +239,7 @@ class ViewScenarioTest {
 
     @Test
     void aDeadMemberIsEvictedOnRequestAndALiveOneIsNot() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2, 3);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2, 3);
         assertThatThrownBy(() -> script.get(viewAdmin(script, 0).evict(id(3)))).hasMessageContaining("is not dead");
         script.node(3).crash();
 
@@ -248,7 +252,7 @@ class ViewScenarioTest {
 
     /** Node 3 is new and has the label of node 2. */
     private static ViewScript withSuccessorOfNode2() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
         MemberInfo info = script.node(3).info();
         script.node(3).becomes(new MemberInfo(info.id(), "n2", "", 1, info.address(), 1, info.state()));
         return script;
@@ -295,7 +299,7 @@ class ViewScenarioTest {
 
     @Test
     void anotherWeightOrZoneMakesAnotherView() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2, 3);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2, 3);
         var info = script.node(3).info();
         script.node(3).becomes(new MemberInfo(info.id(), "renamed", "east", 3, info.address(), 2, info.state()));
 
@@ -309,7 +313,7 @@ class ViewScenarioTest {
 
     @Test
     void aNodeThatMissedSeveralViewsCatchesUp() {
-        ViewScript script = new ViewScript(7, ViewBug.NONE, NEVER).form(0, 1, 2, 3);
+        ViewScript script = new ViewScript(7, NEVER).form(0, 1, 2, 3);
         RegisterKey key = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(2)), 4);
         script.node(3).crash();
         for (int joining = 4; joining < 7; joining++) {
@@ -330,7 +334,7 @@ class ViewScenarioTest {
     @Test
     void theOwnersThatStayFinishAJoinIfTheNewNodeDiesOrIsStuck() {
         for (boolean dies : List.of(true, false)) {
-            ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2);
+            ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
             script.network()
                     .courier((from, to, kind) ->
                             kind == MessageKind.SYNC_PULL && from.equals(id(3)) ? SimNetwork.Courier.LOST : 0);
@@ -350,7 +354,7 @@ class ViewScenarioTest {
 
     @Test
     void aFormerOwnerSetsItsRegistersAsideLaterAndKeepsThoseItOwns() {
-        ViewScript script = new ViewScript(4, ViewBug.NONE, NEVER).form(0, 1, 2);
+        ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
         RegisterKey moved = ViewScript.keyOwnedBy(Set.of(id(1), id(2), id(3)), 4);
         RegisterKey stays = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(3)), 4);
         script.put(0, moved, "moved");
@@ -369,7 +373,7 @@ class ViewScenarioTest {
 
     @Test
     void aViewSettlesAlthoughItsAnnouncerHearsNothing() {
-        ViewScript script = new ViewScript(6, ViewBug.NONE, NEVER).form(0, 1, 2, 3, 4);
+        ViewScript script = new ViewScript(6, NEVER).form(0, 1, 2, 3, 4);
         script.uninformed.add(id(0));
 
         startWithEmptyDisk(script, 5);

@@ -35,7 +35,6 @@ final class ViewScript implements ViewNode.World {
 
     private final SimLoop loop;
     private final SimNetwork network;
-    private final ViewBug bug;
     private final Duration evictAfter;
     private final List<ViewNode> nodes = new ArrayList<>();
     /** Nodes that the membership does not show to other nodes yet. */
@@ -47,15 +46,14 @@ final class ViewScript implements ViewNode.World {
     private final Map<Long, Object> views = new HashMap<>();
     private long versions;
 
-    ViewScript(int size, ViewBug bug, Duration evictAfter) {
-        this(1, size, bug, evictAfter);
+    ViewScript(int size, Duration evictAfter) {
+        this(1, size, evictAfter);
     }
 
     /** @param seed seed of all random choices */
-    ViewScript(long seed, int size, ViewBug bug, Duration evictAfter) {
+    ViewScript(long seed, int size, Duration evictAfter) {
         this.loop = new SimLoop(seed);
         this.network = new SimNetwork(loop, Weather.FINE);
-        this.bug = bug;
         this.evictAfter = evictAfter;
         network.courier((from, to, kind) ->
                 kind == MessageKind.VIEW_OFFER && (uninformed.contains(from) || uninformed.contains(to))
@@ -193,7 +191,7 @@ final class ViewScript implements ViewNode.World {
 
     @Override
     public ViewBug bug() {
-        return bug;
+        return ViewBug.NONE;
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs the production code of views, transfers and registers in {@link ViewSimulation}. More seeds:
@@ -66,27 +66,42 @@ class ViewSimulationTest {
     /** Bugs that random runs find too rarely have a scenario in {@link ViewScenarioTest} or {@link FoundingTest}. */
     @Tag("long")
     @ParameterizedTest
-    @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
-            names = {"NONE", "SERVES_BEFORE_ENTERING", "FORCES_WITHOUT_BRIDGE", "TAKES_VOTES_BACK"})
-    void aPlantedBugIsFound(ViewBug bug) {
-        long seed = 0;
-        List<String> violations = List.of();
-        while (violations.isEmpty() && seed < SEEDS_TO_FIND_A_BUG) {
-            violations = new ViewSimulation(seed++, bug, bug == ViewBug.DRAINS_UNSEEN ? Extent.LARGE : Extent.SMALL)
-                    .run().stream().filter(what -> what.contains(symptom(bug))).toList();
-        }
+    @CsvSource({
+        "MERGES_FROM_ONE, 186, linearizable",
+        "SETTLES_AT_ONCE, 0, linearizable",
+        "EVICTS_BELOW_N, 42, fewer owners than copies",
+        "MINORITY_DECIDES, 18, ', others '"
+    })
+    void aBugOfTheProtocolIsFound(String bug, long knownSeed, String symptom) {
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(
+                        bug,
+                        knownSeed,
+                        SEEDS_TO_FIND_A_BUG,
+                        seed -> violations(new ViewSimulation(seed, ViewBug.NONE), symptom)));
 
-        assertThat(violations).as("%s not found in %d seeds", bug, seed).isNotEmpty();
-        System.out.println(bug + " found after seeds: " + seed + ": " + violations.get(0));
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
-    private static String symptom(ViewBug bug) {
-        return switch (bug) {
-            case EVICTS_BELOW_N -> "fewer owners than copies";
-            case MINORITY_DECIDES -> ", others ";
-            case DRAINS_UNSEEN -> "of the drained";
-            default -> "linearizable";
-        };
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({
+        "OLD_MAJORITY_ONLY, 10, SMALL, linearizable",
+        "NOTHING_SYNCED, 0, SMALL, linearizable",
+        "DRAINS_UNSEEN, 17, LARGE, of the drained"
+    })
+    void aBugAroundTheProtocolIsFound(ViewBug bug, long knownSeed, Extent extent, String symptom) {
+        long found = Seeds.hunt(
+                bug,
+                knownSeed,
+                SEEDS_TO_FIND_A_BUG,
+                seed -> violations(new ViewSimulation(seed, bug, extent), symptom));
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
+    }
+
+    private static List<String> violations(ViewSimulation simulation, String symptom) {
+        return simulation.run().stream().filter(what -> what.contains(symptom)).toList();
     }
 }

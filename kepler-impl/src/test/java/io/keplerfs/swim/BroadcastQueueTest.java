@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.values.MemberState;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class BroadcastQueueTest {
     private static final int AMPLE = 1400;
 
-    private final BroadcastQueue broadcasts = new BroadcastQueue(Set.of());
+    private final BroadcastQueue broadcasts = new BroadcastQueue();
 
     @Test
     void aClaimIsSentFourTimesPerDecadeOfMembersAndRemoved() {

@@ -391,12 +391,7 @@ class DetectorTest {
     @Test
     void illegalChangesOfStateAreRefused() {
         Roster roster = new Roster(
-                NumberedMembers.member(0),
-                SwimTimings.lan(),
-                new Random(1),
-                new BroadcastQueue(Set.of()),
-                effect -> {},
-                Set.of());
+                NumberedMembers.member(0), SwimTimings.lan(), new Random(1), new BroadcastQueue(), effect -> {});
         roster.apply(Claim.of(NumberedMembers.member(1)), 0, "new");
         MemberRecord member = Objects.requireNonNull(roster.find(NumberedMembers.id(1)));
         roster.become(member, NumberedMembers.accusation(1, MemberState.DEAD, 1, 2), 0, "test");

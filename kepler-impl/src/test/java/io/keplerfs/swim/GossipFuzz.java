@@ -65,7 +65,7 @@ final class GossipFuzz {
                 new Random(seed),
                 Thread::new);
         SwimTimings timings = SwimTimings.of(local.network());
-        protocol = new SwimProtocol(local, timings, () -> CARD, codec, Set.of(), nowNanos);
+        protocol = new SwimProtocol(local, timings, () -> CARD, codec, nowNanos);
         protocol.begin(nowNanos);
         incarnation = self.incarnation();
         makeFriends();

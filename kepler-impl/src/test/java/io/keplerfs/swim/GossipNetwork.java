@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.BiPredicate;
@@ -51,7 +50,6 @@ final class GossipNetwork {
     private final SimLoop loop;
     private final GossipTrace trace = new GossipTrace();
     private final String secret;
-    private final Set<PlantedSwimBug> bugs;
     private final List<Invariant> invariants = new ArrayList<>();
     private final Map<GossipAddress, GossipNode> byAddress = new HashMap<>();
     private final Map<String, String> names = new HashMap<>();
@@ -66,14 +64,13 @@ final class GossipNetwork {
     private long events;
 
     GossipNetwork(long seed, SwimTimings timings) {
-        this(seed, timings, "", Set.of());
+        this(seed, timings, "");
     }
 
-    GossipNetwork(long seed, SwimTimings timings, String secret, Set<PlantedSwimBug> bugs) {
+    GossipNetwork(long seed, SwimTimings timings, String secret) {
         this.seed = seed;
         this.timings = timings;
         this.secret = secret;
-        this.bugs = bugs;
         loop = new SimLoop(seed);
         random = loop.fork();
     }
@@ -106,7 +103,7 @@ final class GossipNetwork {
     /** Starts a node. A node that had the same address before becomes unreachable. */
     GossipNode start(MemberInfo self, List<String> seeds, List<MemberInfo> known) {
         Seal seal = new Seal(Keyring.of(secret), new SeededNonces(loop.fork()));
-        GossipNode node = new GossipNode(this, self, lives.size(), seeds, known, seal, loop.fork(), bugs);
+        GossipNode node = new GossipNode(this, self, lives.size(), seeds, known, seal, loop.fork());
         lives.add(node);
         byAddress.put(GossipAddress.of(self.address()), node);
         trace("starts", node.number, node.number, self.hashCode(), self);

@@ -11,7 +11,6 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +52,7 @@ final class GossipNode {
             List<String> seeds,
             List<MemberInfo> known,
             Seal seal,
-            RandomGenerator random,
-            Set<PlantedSwimBug> bugs) {
+            RandomGenerator random) {
         this.network = network;
         this.number = number;
         first = self;
@@ -75,7 +73,7 @@ final class GossipNode {
                     throw new IllegalStateException("a simulated node has no threads");
                 });
         ClusterCard card = new ClusterCard(GossipNetwork.CLUSTER, 1, true, 3, Optional.empty());
-        protocol = new SwimProtocol(local, network.timings, () -> card, codec, bugs, clockNanos());
+        protocol = new SwimProtocol(local, network.timings, () -> card, codec, clockNanos());
         detector = protocol.detector();
     }
 

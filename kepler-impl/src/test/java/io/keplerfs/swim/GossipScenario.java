@@ -124,9 +124,9 @@ enum GossipScenario {
     abstract void play(GossipNetwork network);
 
     /** Runs the scenario once and returns its network, which has the details. */
-    GossipNetwork run(long seed, Set<PlantedSwimBug> bugs) {
+    GossipNetwork run(long seed) {
         String secret = this == SWARM ? GossipSwarm.secret(seed) : "";
-        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan(), secret, bugs);
+        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan(), secret);
         network.watchedBy(
                 Invariants.ofEveryRun(network),
                 "mvn -B test -pl kepler-api,kepler-impl -Dtest=SwimSimulationTest -Dseed=" + seed

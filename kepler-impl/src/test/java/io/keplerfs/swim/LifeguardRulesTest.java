@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests the rules of the papers on SWIM and Lifeguard on a single detector, without a network. */
@@ -19,8 +18,7 @@ class LifeguardRulesTest {
     private static final long MILLI = Duration.ofMillis(1).toNanos();
 
     private long now = 5 * SECOND;
-    private final Detector detector =
-            new Detector(NumberedMembers.member(0), SwimTimings.lan(), new Random(1), Set.of(), now);
+    private final Detector detector = new Detector(NumberedMembers.member(0), SwimTimings.lan(), new Random(1), now);
 
     /** Returns all effects until {@code endNanos}, with a tick at each wake time. */
     private List<Effect> until(long endNanos) {
@@ -154,7 +152,7 @@ class LifeguardRulesTest {
 
     @Test
     void localHealthStretchesProbesUpToNineTimesAndHealsWithAnswers() {
-        LocalHealth health = new LocalHealth(Set.of());
+        LocalHealth health = new LocalHealth();
         for (int i = 0; i < 20; i++) {
             health.worse(1);
         }
@@ -189,7 +187,7 @@ class LifeguardRulesTest {
     @Test
     void whereStatesAgreeOnlySumsAreCompared() {
         knows(40);
-        Detector other = new Detector(NumberedMembers.member(1), SwimTimings.lan(), new Random(2), Set.of(), now);
+        Detector other = new Detector(NumberedMembers.member(1), SwimTimings.lan(), new Random(2), now);
         List<MemberInfo> everybody = new ArrayList<>(detector.members());
         other.roster().addLongKnown(everybody, now);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.keplerfs.sim.Figure;
+import io.keplerfs.sim.Patch;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
@@ -12,9 +13,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Measures the membership at scale and compares it with its targets. {@code -Dseeds=N} sets the number of swarms, {@code
@@ -108,12 +113,8 @@ class SwimFigures {
 
     @Test
     void lifeguardPreventsFalseDeathsWhereMembersAreSlow() {
-        long[] with = {0, 0};
-        long[] without = {0, 0};
-        for (long seed = 0; seed < 5; seed++) {
-            add(with, falseDeaths(seed, Set.of()));
-            add(without, falseDeaths(seed, Set.of(PlantedSwimBug.NO_LIFEGUARD)));
-        }
+        long[] with = falseDeaths();
+        long[] without = Patch.named("NO_LIFEGUARD").plant().call(SwimFigures::falseDeaths);
 
         Figure.print("swim.slow.lifeguard.false_deaths", with[0]);
         Figure.print("swim.slow.plain.false_deaths", without[0]);
@@ -123,17 +124,22 @@ class SwimFigures {
         assertThat(without[0]).isGreaterThanOrEqualTo(10 * Math.max(1, with[0]));
     }
 
-    private static void add(long[] sum, long[] more) {
-        sum[0] += more[0];
-        sum[1] += more[1];
+    private static long[] falseDeaths() {
+        long[] sum = {0, 0};
+        for (long seed = 0; seed < 5; seed++) {
+            long[] more = falseDeaths(seed);
+            sum[0] += more[0];
+            sum[1] += more[1];
+        }
+        return sum;
     }
 
     /**
      * Returns the number of false deaths of healthy members, and of these members, in five minutes with six slow members of a
      * hundred.
      */
-    private static long[] falseDeaths(long seed, Set<PlantedSwimBug> bugs) {
-        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan(), "", bugs).withoutBeliefs();
+    private static long[] falseDeaths(long seed) {
+        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan()).withoutBeliefs();
         List<GossipNode> nodes = network.formed(100, List.of());
         Set<NodeId> slow = nodes.stream().limit(6).map(node -> node.id).collect(Collectors.toSet());
         long[] deaths = {0};
@@ -224,10 +230,24 @@ class SwimFigures {
         long seeds = Long.getLong("seeds", 200);
         long events = 0;
         for (long seed = 0; seed < seeds; seed++) {
-            events += GossipScenario.SWARM.run(seed, Set.of()).trace().events();
+            events += GossipScenario.SWARM.run(seed).trace().events();
         }
         Figure.print("swim.swarm.seeds", seeds);
         Figure.print("swim.swarm.events", events);
+    }
+
+    @ParameterizedTest
+    @MethodSource("plantedBugs")
+    void seedsThatEachPlantedBugNeeds(String bug) {
+        long seeds = Patch.named(bug)
+                .plant()
+                .call(() -> SwimMistakesTest.search(bug).orElseThrow().seed());
+
+        Figure.print("swim.mistake." + bug.toLowerCase(Locale.ROOT) + ".seeds", seeds);
+    }
+
+    static Stream<String> plantedBugs() {
+        return SwimMistakesTest.bugs().map(arguments -> (String) arguments.get()[0]);
     }
 
     // ---- what they have in common

@@ -3,7 +3,6 @@ package io.keplerfs.swim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Seeds;
-import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,8 +17,7 @@ class SwimSimulationTest {
     @EnumSource
     void everyInvariantHolds(GossipScenario scenario) {
         seeds(FEW)
-                .forEach(seed -> assertThat(scenario.run(seed, Set.of()).trace().events())
-                        .isPositive());
+                .forEach(seed -> assertThat(scenario.run(seed).trace().events()).isPositive());
     }
 
     /** Proves that a seed repeats a run exactly. */
@@ -27,9 +25,9 @@ class SwimSimulationTest {
     @ParameterizedTest
     @EnumSource
     void aSeedGivesTheSameEventsAgain(GossipScenario scenario) {
-        seeds(1).forEach(seed -> assertThat(scenario.run(seed, Set.of()).trace().hashes())
+        seeds(1).forEach(seed -> assertThat(scenario.run(seed).trace().hashes())
                 .as("seed %s of %s", seed, scenario)
-                .isEqualTo(scenario.run(seed, Set.of()).trace().hashes()));
+                .isEqualTo(scenario.run(seed).trace().hashes()));
     }
 
     private static LongStream seeds(int few) {

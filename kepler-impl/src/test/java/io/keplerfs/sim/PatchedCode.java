@@ -1,0 +1,142 @@
+package io.keplerfs.sim;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.register.Registers;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.io.StringWriter;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import javax.tools.FileObject;
+import javax.tools.ForwardingJavaFileManager;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileManager;
+import javax.tools.JavaFileObject;
+import javax.tools.SimpleJavaFileObject;
+import javax.tools.ToolProvider;
+
+/**
+ * A second copy of this module and its tests, with the classes of a {@link Patch} in place of the real ones.
+ *
+ * <p>The JDK, the libraries and kepler-api are shared with the caller, so they keep their compiled code. A story is serialized
+ * into the copy. So it can capture numbers, strings and enums, and can return only values of shared types.
+ */
+public final class PatchedCode {
+    private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+    /** Serves all compilations, because it takes long to open the jars of the class path. */
+    private static final JavaFileManager CLASS_PATH = COMPILER.getStandardFileManager(null, null, UTF_8);
+
+    /** Code with a result, to be run in the copy. */
+    public interface Story<T> extends Supplier<T>, Serializable {}
+
+    /** Code without a result, to be run in the copy. */
+    public interface Scenario extends Runnable, Serializable {}
+
+    private final ClassLoader loader;
+
+    private PatchedCode(ClassLoader loader) {
+        this.loader = loader;
+    }
+
+    static synchronized PatchedCode compile(String name, Map<Path, String> sources) {
+        Map<String, ByteArrayOutputStream> classes = new HashMap<>();
+        JavaFileManager inMemory = new ForwardingJavaFileManager<>(CLASS_PATH) {
+            @Override
+            public JavaFileObject getJavaFileForOutput(
+                    Location location, String className, JavaFileObject.Kind kind, FileObject source) {
+                return new SimpleJavaFileObject(Path.of(className).toUri(), kind) {
+                    @Override
+                    public OutputStream openOutputStream() {
+                        return classes.computeIfAbsent(className, absent -> new ByteArrayOutputStream());
+                    }
+                };
+            }
+        };
+        List<JavaFileObject> units = sources.entrySet().stream()
+                .map(source -> unit(source.getKey(), source.getValue()))
+                .toList();
+        StringWriter errors = new StringWriter();
+        if (!COMPILER.getTask(errors, inMemory, null, List.of("-proc:none"), null, units)
+                .call()) {
+            throw new IllegalStateException(name + " does not compile:\n" + errors);
+        }
+        return new PatchedCode(new Loader(name, classes));
+    }
+
+    private static JavaFileObject unit(Path file, String text) {
+        return new SimpleJavaFileObject(file.toUri(), JavaFileObject.Kind.SOURCE) {
+            @Override
+            public CharSequence getCharContent(boolean ignoreEncodingErrors) {
+                return text;
+            }
+        };
+    }
+
+    /** Returns what the story returns with the bug, and throws what it throws. */
+    @SuppressWarnings("unchecked") // The copy is the same lambda.
+    public <T> T call(Story<T> story) {
+        return ((Supplier<T>) copyOf(story)).get();
+    }
+
+    /** Throws what the scenario throws with the bug. */
+    public void run(Scenario scenario) {
+        ((Runnable) copyOf(scenario)).run();
+    }
+
+    private Object copyOf(Serializable lambda) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+            out.writeObject(lambda);
+            out.flush();
+            return new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())) {
+                @Override
+                protected Class<?> resolveClass(ObjectStreamClass type) throws ClassNotFoundException {
+                    return Class.forName(type.getName(), false, loader);
+                }
+            }.readObject();
+        } catch (IOException | ClassNotFoundException failure) {
+            throw new IllegalStateException("cannot pass the lambda to " + loader.getName(), failure);
+        }
+    }
+
+    /** Looks in the patched classes, then in this module, and only then asks its parent. */
+    private static final class Loader extends URLClassLoader {
+        private final Map<String, ByteArrayOutputStream> patched;
+
+        Loader(String name, Map<String, ByteArrayOutputStream> patched) {
+            super(name, new URL[] {homeOf(Registers.class), homeOf(Patch.class)}, Patch.class.getClassLoader());
+            this.patched = patched;
+        }
+
+        private static URL homeOf(Class<?> type) {
+            return type.getProtectionDomain().getCodeSource().getLocation();
+        }
+
+        @Override
+        protected synchronized Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            Class<?> loaded = findLoadedClass(name);
+            if (loaded != null) {
+                return loaded;
+            }
+            ByteArrayOutputStream code = patched.get(name);
+            if (code != null) {
+                return defineClass(name, code.toByteArray(), 0, code.size());
+            }
+            boolean inModule = findResource(name.replace('.', '/') + ".class") != null;
+            return inModule ? findClass(name) : getParent().loadClass(name);
+        }
+    }
+}
