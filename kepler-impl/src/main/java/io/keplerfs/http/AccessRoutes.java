@@ -14,7 +14,6 @@ import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -33,21 +32,8 @@ final class AccessRoutes {
         this.admission = gateway.admission;
     }
 
-    /** Serves the calls without a body. */
-    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+    void session(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        if (target.endpoint() == Endpoint.SESSION) {
-            session(exchange);
-        } else if (target.endpoint() == Endpoint.ACCESS_KEYS) {
-            list(exchange);
-        } else if (exchange.request().method().equals(HttpMethod.DELETE)) {
-            remove(exchange, target.key());
-        } else {
-            get(exchange, target.key());
-        }
-    }
-
-    private void session(Exchange exchange) {
         JsonObject json = new JsonObject();
         json.addProperty("auth", access.authenticator().isOpen() ? "open" : "keys");
         if (exchange.caller.hasKey()) {
@@ -57,7 +43,8 @@ final class AccessRoutes {
         exchange.answer(Reply.json(json));
     }
 
-    private void list(Exchange exchange) {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
         exchange.then(admin.accessKeys().listAsync(), keys -> {
             JsonObject json = new JsonObject();
             json.add("accessKeys", Json.array(keys, AccessJson::of));
@@ -66,7 +53,7 @@ final class AccessRoutes {
     }
 
     /** Creates a key, or imports one if the body has its id and secret. */
-    void create(Exchange exchange, JsonObject body) {
+    void create(Exchange exchange, RequestTarget target, JsonObject body) {
         AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user", "id", "secret");
         AccessKeyOptions options = AccessJson.options(body);
         CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
@@ -92,20 +79,23 @@ final class AccessRoutes {
         return json;
     }
 
-    private void get(Exchange exchange, String id) {
-        exchange.then(admin.accessKeys().getAsync(id), key -> exchange.answer(Reply.json(AccessJson.of(key))));
+    void get(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.then(
+                admin.accessKeys().getAsync(target.key()), key -> exchange.answer(Reply.json(AccessJson.of(key))));
     }
 
-    void change(Exchange exchange, JsonObject body) {
+    void change(Exchange exchange, RequestTarget target, JsonObject body) {
         AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user");
         exchange.then(
-                admin.accessKeys().changeAsync(exchange.target.key(), AccessJson.options(body)),
+                admin.accessKeys().changeAsync(target.key(), AccessJson.options(body)),
                 key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));
     }
 
-    private void remove(Exchange exchange, String id) {
+    void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
         exchange.then(
-                admin.accessKeys().removeAsync(id),
+                admin.accessKeys().removeAsync(target.key()),
                 done -> answerWhenInEffect(exchange, Reply.empty(HttpResponseStatus.NO_CONTENT)));
     }
 
@@ -114,7 +104,8 @@ final class AccessRoutes {
         exchange.then(access.authenticator().keys().refresh(), answered -> exchange.answer(reply));
     }
 
-    void link(Exchange exchange, JsonObject body) throws RefusedRequestException, KeplerException {
+    void link(Exchange exchange, RequestTarget target, JsonObject body)
+            throws RefusedRequestException, KeplerException {
         AccessJson.allowOnly(body, "bucket", "key", "version", "expiresInSeconds");
         String bucket = AccessJson.required(body, "bucket");
         String key = AccessJson.required(body, "key");

@@ -31,11 +31,9 @@ final class Admission {
 
     private final Authenticator authenticator;
     private final BrowserGuard browsers;
-    private final boolean publicMetrics;
 
     Admission(GatewayAccess access, BrowserGuard browsers) {
         this.authenticator = access.authenticator();
-        this.publicMetrics = access.settings().publicMetrics();
         this.browsers = browsers;
     }
 
@@ -45,22 +43,12 @@ final class Admission {
         Optional<Problem> refusal();
     }
 
-    /** Sets target and caller of the exchange. Completes with the reason to refuse it, if any, and usually at once. */
+    /** Sets the caller of an exchange that has a route. Completes with the reason to refuse it, if any, and usually at once. */
     CompletableFuture<Optional<Problem>> check(Exchange exchange) {
         try {
-            if (BrowserGuard.isPreflight(exchange.request())) {
-                browsers.check(exchange.headers());
-                return CompletableFuture.completedFuture(Optional.empty());
-            }
-            String method = exchange.request().method().name();
-            RequestTarget target = RequestTarget.of(
-                    exchange.endpoint(), method, exchange.request().uri());
-            exchange.target = target;
-            Permission needed = publicMetrics && target.endpoint() == Endpoint.METRICS
-                    ? Permission.OPTIONAL_KEY
-                    : target.endpoint().permission(method).orElseThrow();
-            boolean isLink = target.endpoint() == Endpoint.FILE
-                    && needed == Permission.READ
+            RequestTarget target = exchange.target;
+            Permission needed = exchange.permission().orElseThrow();
+            boolean isLink = needed == Permission.READ_OR_LINK
                     && (target.query().text("by").isPresent()
                             || target.query().text(SIGNATURE).isPresent());
             return isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
@@ -107,8 +95,7 @@ final class Admission {
                 query.value("version", Optional.empty(), text -> Optional.of(VersionId.parse(text))),
                 query.value("expires", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
         // Only the name of a download needs no signature. Other parameters are ignored, as mail programs add some.
-        exchange.target =
-                new RequestTarget(target.endpoint(), target.bucket(), target.key(), query.only(DownloadName.PARAMETER));
+        exchange.target = new RequestTarget(target.bucket(), target.key(), query.only(DownloadName.PARAMETER));
         return decide(link.by(), () -> {
             Optional<Caller> maker = authenticator
                     .maker(link, query.text(SIGNATURE).orElse(""))

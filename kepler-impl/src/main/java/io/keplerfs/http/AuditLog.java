@@ -22,7 +22,7 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
         Consumer<JsonObject> details = line -> describe(exchange, status, line);
         if (REFUSED.contains(status) || triesWrongKey(exchange)) {
             writer.writeLimited("refusal", exchange, who(exchange), details);
-        } else if (exchange.endpoint() == Endpoint.LINKS && status == 201) {
+        } else if (exchange.needs(Permission.SIGN_LINK) && status == 201) {
             writer.writeLimited("link", exchange, who(exchange), details);
         } else if (exchange.admitted && isWanted(exchange)) {
             writer.write(exchange, who(exchange), details);
@@ -37,16 +37,13 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
     }
 
     private boolean isWanted(Exchange exchange) {
-        return switch (exchange.endpoint()
-                .permission(exchange.request().method().name())
-                .orElse(Permission.PUBLIC)) {
+        return switch (exchange.permission().orElse(Permission.PUBLIC)) {
             case OPERATE, BUCKETS -> true;
             case WRITE ->
                 exchange.target.query().text("overrideHold").isPresent()
                         || access.settings().auditWrites();
-            case ANY_KEY ->
-                exchange.endpoint() == Endpoint.COPIES && access.settings().auditWrites();
-            case PUBLIC, OPTIONAL_KEY, READ -> false;
+            case COPY -> access.settings().auditWrites();
+            case PUBLIC, OPTIONAL_KEY, ANY_KEY, SIGN_LINK, READ_OR_LINK, READ -> false;
         };
     }
 

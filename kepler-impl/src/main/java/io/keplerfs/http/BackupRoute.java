@@ -16,13 +16,8 @@ import java.util.function.Function;
  * <p>The response does not carry the copy: it holds the cluster secrets, which the
  * permissions of a file protect.
  */
-final class BackupRoute {
-    private BackupRoute() {}
-
-    static void serve(
-            Exchange exchange, RequestTarget target, Function<Path, CompletableFuture<MetadataBackup>> backups)
-            throws RefusedRequestException {
-
+record BackupRoute(Function<Path, CompletableFuture<MetadataBackup>> backups) {
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly("to");
         Path to = path(target.query()
                 .text("to")

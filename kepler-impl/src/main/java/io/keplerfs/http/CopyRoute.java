@@ -20,9 +20,9 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
     /** Keeps a line of the audit log short. */
     private static final int MOST_AUDITED = 10;
 
-    void serve(Exchange exchange, JsonObject body) throws RefusedRequestException {
+    void serve(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch", "notes");
-        PutOptions options = OptionsParser.put(exchange.headers(), exchange.target.query(), body);
+        PutOptions options = OptionsParser.put(exchange.headers(), target.query(), body);
         List<Piece> pieces = new ArrayList<>();
         for (JsonObject from : JsonBody.objects(body, "from")) {
             Piece piece = piece(from);

@@ -1,68 +1,20 @@
 package io.keplerfs.http;
 
-import static io.keplerfs.http.Permission.ANY_KEY;
-import static io.keplerfs.http.Permission.OPERATE;
-import static io.keplerfs.http.Permission.OPTIONAL_KEY;
-import static io.keplerfs.http.Permission.PUBLIC;
-import static io.keplerfs.http.Permission.READ;
-import static io.keplerfs.http.Permission.WRITE;
-
 import com.google.common.collect.ImmutableMap;
-import java.util.Map;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The paths of the HTTP API with the methods that each supports, and who may call them. Metrics count requests by them. */
-enum Endpoint {
-    INDEX("/", Map.of("GET", PUBLIC)),
-    ASSET("/ui/{path}", Map.of("GET", PUBLIC)),
-    LIVE("/health/live", Map.of("GET", PUBLIC)),
-    READY("/health/ready", Map.of("GET", PUBLIC)),
-    REDUNDANT("/health/redundant", Map.of("GET", PUBLIC)),
-    METRICS("/metrics", Map.of("GET", ANY_KEY)),
-    BUCKETS("/v1/buckets", Map.of("GET", ANY_KEY)),
-    BUCKET("/v1/buckets/{bucket}", Map.of("PUT", Permission.BUCKETS, "DELETE", Permission.BUCKETS)),
-    SETTINGS("/v1/buckets/{bucket}/settings", Map.of("GET", READ, "PUT", Permission.BUCKETS)),
-    LISTING("/v1/files/{bucket}", Map.of("GET", READ)),
-    FILE("/v1/files/{bucket}/{key}", Map.of("GET", READ, "PUT", WRITE, "DELETE", WRITE)),
-    VERSIONS("/v1/versions/{bucket}", Map.of("GET", READ)),
-    NOTES("/v1/notes/{bucket}/{key}", Map.of("GET", READ, "PUT", WRITE)),
-    UPLOADS("/v1/uploads/{bucket}", Map.of("GET", READ)),
-    UPLOAD("/v1/uploads/{bucket}/{key}", Map.of("GET", WRITE, "PUT", WRITE, "POST", WRITE, "DELETE", WRITE)),
-    /** The buckets are in the body, so the route checks the rights to read and to write. */
-    COPIES("/v1/copies", Map.of("POST", ANY_KEY)),
-    CHANGES("/v1/changes/{bucket}", Map.of("GET", READ)),
-    CONFLICTS("/v1/conflicts/{bucket}", Map.of("GET", READ)),
-    CONFLICT("/v1/conflicts/{bucket}/{key}", Map.of("GET", READ, "DELETE", WRITE)),
-    CLUSTER("/v1/cluster", Map.of("GET", ANY_KEY)),
-    EVENTS("/v1/cluster/events", Map.of("GET", ANY_KEY)),
-    SESSION("/v1/session", Map.of("GET", OPTIONAL_KEY)),
-    /** The bucket is in the body, so the route checks the right to read. */
-    LINKS("/v1/links", Map.of("POST", ANY_KEY)),
-    ACCESS_KEYS("/v1/access-keys", Map.of("GET", OPERATE, "POST", OPERATE)),
-    ACCESS_KEY("/v1/access-keys/{id}", Map.of("GET", OPERATE, "PATCH", OPERATE, "DELETE", OPERATE)),
-    KEYS("/v1/keys", Map.of("GET", OPERATE, "POST", OPERATE)),
-    KEY("/v1/keys/{fingerprint}", Map.of("PUT", OPERATE, "DELETE", OPERATE)),
-    BACKUP("/v1/backup", Map.of("POST", OPERATE)),
-    VIEW("/v1/cluster/view", Map.of("GET", ANY_KEY)),
-    DRAIN("/v1/cluster/members/{node}/drain", Map.of("POST", OPERATE, "DELETE", OPERATE)),
-    EVICT("/v1/cluster/members/{node}/evict", Map.of("POST", OPERATE)),
-    FORCE_VIEW("/v1/cluster/force-view", Map.of("POST", OPERATE)),
-    REPAIR("/v1/repair", Map.of("GET", ANY_KEY)),
-    REPAIR_THROTTLE("/v1/repair/throttle", Map.of("POST", OPERATE)),
-    REPAIR_START("/v1/repair/{work}/start", Map.of("POST", OPERATE)),
-    REPAIR_PAUSE("/v1/repair/{work}/pause", Map.of("POST", OPERATE)),
-    REPAIR_RESUME("/v1/repair/{work}/resume", Map.of("POST", OPERATE)),
-    OWNERS("/v1/owners/{bucket}/{key}", Map.of("GET", READ)),
-    FILE_CHUNKS("/v1/file-chunks/{bucket}/{key}", Map.of("GET", READ)),
-    FILE_COPIES("/v1/file-copies/{bucket}/{key}", Map.of("GET", READ)),
-    CHUNK("/v1/chunks/{id}", Map.of("GET", READ)),
+/** One path of the HTTP API with its routes. Metrics count requests by endpoints. */
+final class Endpoint {
     /** Every path outside the API. They share one name, so that a port scanner cannot fill the metrics. */
-    NONE("none", Map.of());
+    static final Endpoint NONE = new Endpoint("none", List.of());
 
     private final String template;
-    private final ImmutableMap<String, Permission> methods;
+    private final ImmutableMap<String, Route> methods;
 
     /** The template up to its first placeholder, and after its last one. */
     private final String before;
@@ -75,9 +27,9 @@ enum Endpoint {
     /** The encoded values of the placeholders: of {@code {bucket}}, and of any other. Empty if there is no such placeholder. */
     record Names(String bucket, String name) {}
 
-    Endpoint(String template, Map<String, Permission> methods) {
+    private Endpoint(String template, List<Route> routes) {
         this.template = template;
-        this.methods = ImmutableMap.copyOf(methods);
+        this.methods = Maps.uniqueIndex(routes, Route::method);
         int first = template.indexOf('{');
         this.before = first < 0 ? template : template.substring(0, first);
         this.after = first < 0 ? "" : template.substring(template.lastIndexOf('}') + 1);
@@ -86,14 +38,11 @@ enum Endpoint {
         this.nameHasSlashes = template.endsWith("{key}") || template.endsWith("{path}");
     }
 
-    /** Finds the endpoint of an encoded path. Returns {@link #NONE} for an unknown path. */
-    static Endpoint of(String path) {
-        for (Endpoint endpoint : values()) {
-            if (endpoint.match(path).isPresent()) {
-                return endpoint;
-            }
-        }
-        return NONE;
+    /** Groups routes by their paths, and keeps their order. */
+    static List<Endpoint> group(List<Route> routes) {
+        return Multimaps.asMap(Multimaps.index(routes, Route::path)).entrySet().stream()
+                .map(path -> new Endpoint(path.getKey(), path.getValue()))
+                .toList();
     }
 
     /** Empty if the path is not one of this endpoint. */
@@ -119,11 +68,11 @@ enum Endpoint {
 
     /** Whether the path supports the method. HEAD works where GET does. */
     boolean supports(String method) {
-        return permission(method).isPresent();
+        return route(method).isPresent();
     }
 
-    /** What a caller needs for this method. Empty if the path does not support it. */
-    Optional<Permission> permission(String method) {
+    /** Empty if the path does not support the method. */
+    Optional<Route> route(String method) {
         return Optional.ofNullable(methods.get(method.equals("HEAD") ? "GET" : method));
     }
 

@@ -45,8 +45,8 @@ final class EventFeed {
         this.loop = loop;
     }
 
-    void serve(Exchange exchange) throws RefusedRequestException {
-        exchange.target.query().allowOnly();
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
         loop.execute(() -> exchange.attempt(() -> add(exchange)));
     }
 
@@ -64,7 +64,9 @@ final class EventFeed {
         } else if (exchange.isHead()) {
             exchange.answer(EventStream.head());
         } else if (exchange.claim()) {
-            streams.add(exchange.openEventStream());
+            EventStream stream = new EventStream(exchange);
+            stream.open();
+            streams.add(stream);
             if (!asking) {
                 beginRound();
             }

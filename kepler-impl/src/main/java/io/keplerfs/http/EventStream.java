@@ -32,10 +32,10 @@ final class EventStream {
 
     private boolean hasMissed;
 
-    EventStream(Exchange exchange, HttpConnection connection, ChannelHandlerContext ctx) {
+    EventStream(Exchange exchange) {
         this.exchange = exchange;
-        this.connection = connection;
-        this.ctx = ctx;
+        this.connection = exchange.connection();
+        this.ctx = connection.context();
     }
 
     static Reply head() {
@@ -44,6 +44,7 @@ final class EventStream {
         return head;
     }
 
+    /** Begins the response. The caller has {@linkplain Exchange#claim claimed} the answer. */
     void open() {
         later(() -> {
             ctx.writeAndFlush(connection.head(exchange, head())).addListener(connection::closeIfFailed);

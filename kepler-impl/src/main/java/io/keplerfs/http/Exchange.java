@@ -15,18 +15,20 @@ import io.netty.handler.codec.http.HttpUtil;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One request to the HTTP API: what it asks for, and who asks. Thread-safe. */
 final class Exchange extends WebExchange {
     private final GatewayContext gateway;
-    private final Dispatcher dispatcher;
     private final Endpoint endpoint;
+    private final Consumer<Exchange> dispatch;
 
-    /** What the request asks for. {@link Admission} sets this and the next two fields. */
+    /** What the request asks for, once its route is known. */
     volatile RequestTarget target = RequestTarget.NONE;
 
+    /** {@link Admission} sets this and the next field. */
     volatile Caller caller = Caller.STRANGER;
 
     /** The valid link that the request shows in place of a key. */
@@ -41,32 +43,47 @@ final class Exchange extends WebExchange {
     /** Whether the caller may make this request. */
     volatile boolean admitted;
 
-    Exchange(HttpConnection connection, HttpRequest request, GatewayContext gateway, Dispatcher dispatcher) {
+    /** @param dispatch checks and serves the request */
+    Exchange(
+            HttpConnection connection,
+            HttpRequest request,
+            GatewayContext gateway,
+            Endpoint endpoint,
+            Consumer<Exchange> dispatch) {
         super(connection, request);
         this.gateway = gateway;
-        this.dispatcher = dispatcher;
-        this.endpoint = request.decoderResult().isFailure() ? Endpoint.NONE : RequestTarget.endpointOf(request.uri());
+        this.endpoint = endpoint;
+        this.dispatch = dispatch;
     }
 
     Endpoint endpoint() {
         return endpoint;
     }
 
+    /** Whether the request has a route, and that route asks for this permission. */
+    boolean needs(Permission permission) {
+        return permission().orElse(null) == permission;
+    }
+
+    /** Empty if the request has no route. */
+    Optional<Permission> permission() {
+        return endpoint.route(request().method().name()).map(Route::permission);
+    }
+
     @Override
     protected void serve() throws RefusedRequestException {
         RequestValidator.checkExpectation(request());
-        then(gateway.admission.check(this), refusal -> {
-            if (isRunning()) { // the client may have left while its key was checked
-                receive(dispatcher.begin(this, refusal));
-            }
-        });
+        dispatch.accept(this);
     }
 
-    /** Begins a response of server-sent events. The caller has {@linkplain #claim claimed} the answer. */
-    EventStream openEventStream() {
-        EventStream stream = new EventStream(this, connection(), connection().context());
-        stream.open();
-        return stream;
+    @Override
+    public boolean isRunning() {
+        return super.isRunning();
+    }
+
+    @Override
+    public HttpConnection connection() {
+        return super.connection();
     }
 
     /** Runs a copy or a completion within the {@link JoinBudget}. */
@@ -76,7 +93,7 @@ final class Exchange extends WebExchange {
 
     @Override
     protected String payer() {
-        if (!admitted || endpoint.permission(request().method().name()).equals(Optional.of(Permission.PUBLIC))) {
+        if (!admitted || needs(Permission.PUBLIC)) {
             return "";
         }
         // Those who got a link must not use up the share of its maker.

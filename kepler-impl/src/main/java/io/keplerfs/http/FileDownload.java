@@ -39,9 +39,9 @@ final class FileDownload {
         this.gateway = gateway;
     }
 
-    /** @param version empty for the current one */
-    void serve(Exchange exchange, RequestTarget target, Optional<VersionId> version) throws RefusedRequestException {
+    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
+        Optional<VersionId> version = VersionRoutes.version(query);
         query.allowOnly("version", "consistency", "verify", SHOW, DownloadName.PARAMETER);
         GetOptions options = OptionsParser.get(exchange.headers(), query)
                 .withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));

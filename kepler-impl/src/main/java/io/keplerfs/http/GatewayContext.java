@@ -15,7 +15,6 @@ final class GatewayContext {
     final KeplerCluster cluster;
     final HealthCheck health;
     final ClusterMonitor monitor;
-    final EventFeed events;
     final Supplier<List<Measure>> measures;
     final RequestCounts<Exchange.Kind> requests = new RequestCounts<>("kepler_http", Exchange.Kind::labels);
     final ExceptionMapper exceptions;
@@ -35,7 +34,6 @@ final class GatewayContext {
         this.cluster = cluster;
         this.health = health;
         this.monitor = monitor;
-        this.events = new EventFeed(this, server.loops().next());
         this.measures = measures;
         this.exceptions = new ExceptionMapper(server.options().label(), server.nanoTime());
         this.browsers = new BrowserGuard(options.access());

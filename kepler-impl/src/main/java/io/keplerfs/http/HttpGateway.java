@@ -15,6 +15,8 @@ import java.util.function.Supplier;
 /** Serves the HTTP API of docs/reference/http.md for one cluster, on a port of a {@link WebServer}. */
 public final class HttpGateway implements WebService {
     private final GatewayContext context;
+    private final EventFeed events;
+    private final Routes routes;
     private final Dispatcher dispatcher;
 
     /**
@@ -31,6 +33,8 @@ public final class HttpGateway implements WebService {
             Supplier<List<Measure>> measures) {
         this.context = new GatewayContext(
                 server, options, cluster, new BatchedHealth(health, server.loops()), monitor, measures);
+        this.events = new EventFeed(context, server.loops().next());
+        this.routes = new Routes(context, events);
         this.dispatcher = new Dispatcher(context);
     }
 
@@ -46,7 +50,9 @@ public final class HttpGateway implements WebService {
 
     @Override
     public WebExchange open(HttpConnection connection, HttpRequest head) {
-        return new Exchange(connection, head, context, dispatcher);
+        Endpoint endpoint =
+                head.decoderResult().isFailure() ? Endpoint.NONE : routes.find(RequestTarget.path(head.uri()));
+        return new Exchange(connection, head, context, endpoint, dispatcher::begin);
     }
 
     @Override
@@ -56,6 +62,6 @@ public final class HttpGateway implements WebService {
 
     @Override
     public void stop() {
-        context.events.close();
+        events.close();
     }
 }

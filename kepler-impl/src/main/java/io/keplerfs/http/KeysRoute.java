@@ -8,34 +8,41 @@ import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
-import io.netty.handler.codec.http.HttpMethod;
+import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.util.Optional;
 
 /** Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints. */
-final class KeysRoute {
-    private final GatewayContext gateway;
-
-    KeysRoute(GatewayContext gateway) {
-        this.gateway = gateway;
-    }
-
-    /** Lists, uses or removes a secret. That waits for the disk, so a worker does it. */
-    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+record KeysRoute(GatewayContext gateway) {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        gateway.server.workers().run(() -> change(exchange, exchange.request().method(), target.key()));
+        onWorker(exchange, () -> answer(exchange, Optional.empty()));
     }
 
-    void add(Exchange exchange, JsonObject body) throws RefusedRequestException {
+    void use(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        onWorker(exchange, () -> {
+            keys().use(target.key());
+            answer(exchange, Optional.empty());
+        });
+    }
+
+    void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        onWorker(exchange, () -> {
+            keys().remove(target.key());
+            answer(exchange, Optional.empty());
+        });
+    }
+
+    void add(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         String secret = AccessJson.required(body, "secret");
-        gateway.server
-                .workers()
-                .run(() -> exchange.attempt(() -> {
-                    ClusterKeys.Key added = add(secret);
-                    exchange.target = exchange.target.about("", added.fingerprint());
-                    answer(exchange, Optional.of(added));
-                }));
+        onWorker(exchange, () -> {
+            ClusterKeys.Key added = add(secret);
+            exchange.target = target.about("", added.fingerprint());
+            answer(exchange, Optional.of(added));
+        });
     }
 
     private ClusterKeys.Key add(String secret) throws IOException, RefusedRequestException {
@@ -46,15 +53,9 @@ final class KeysRoute {
         }
     }
 
-    private void change(Exchange exchange, HttpMethod method, String fingerprint) {
-        exchange.attempt(() -> {
-            if (method.equals(HttpMethod.PUT)) {
-                keys().use(fingerprint);
-            } else if (method.equals(HttpMethod.DELETE)) {
-                keys().remove(fingerprint);
-            }
-            answer(exchange, Optional.empty());
-        });
+    /** Each call waits for the disk, so a worker does it. */
+    private void onWorker(Exchange exchange, WebExchange.Attempt call) throws RefusedRequestException {
+        gateway.server.workers().run(() -> exchange.attempt(call));
     }
 
     private ClusterKeys keys() throws RefusedRequestException {

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.values.VersionId;
@@ -20,7 +21,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Reads the options of puts, gets and deletes from headers and query parameters.
+ * Reads the options of puts, gets, deletes and listings from headers and query parameters.
  *
  * <p>A condition that the node cannot check is refused. Ignoring it could lose data.
  */
@@ -90,6 +91,18 @@ final class OptionsParser {
         options = query.value(IF_PRESENT, false, OptionsParser::truth) ? options.withIfPresent() : options;
         options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
+    }
+
+    /** Options of a listing, without its delimiter and consistency. */
+    static ListOptions page(QueryParameters query) throws RefusedRequestException {
+        ListOptions options =
+                ListOptions.prefix(query.text("prefix").orElse("")).withPageSize(limit(query));
+        return query.text("after").map(options::withAfter).orElse(options);
+    }
+
+    static int limit(QueryParameters query) throws RefusedRequestException {
+        int most = ListOptions.MAX_PAGE_SIZE;
+        return query.value("limit", most, text -> (int) RequestText.number(text, 1, most));
     }
 
     /** Version id of the loser of a conflict. */

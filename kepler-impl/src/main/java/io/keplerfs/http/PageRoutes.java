@@ -6,6 +6,7 @@ import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -30,12 +31,12 @@ final class PageRoutes {
         this.gateway = gateway;
     }
 
-    Reply index(Exchange exchange) {
+    void index(Exchange exchange, List<Endpoint> endpoints) {
         Reply reply = exchange.headers().get(HttpHeaderNames.ACCEPT, "").contains("text/html")
                 ? document(exchange.headers().get(HttpHeaderNames.HOST, ""))
-                : routes(exchange.caller);
+                : routes(exchange.caller, endpoints);
         reply.headers().set(HttpHeaderNames.VARY, "Accept");
-        return reply;
+        exchange.answer(reply);
     }
 
     private Reply document(String host) {
@@ -56,24 +57,22 @@ final class PageRoutes {
     }
 
     /** A stranger learns neither the version nor the name. */
-    private Reply routes(Caller caller) {
+    private Reply routes(Caller caller, List<Endpoint> endpoints) {
         StringBuilder text = new StringBuilder(
                 caller.isStranger()
                         ? "KeplerFS. Calls need an access key"
                         : "KeplerFS " + gateway.options.version() + ", node "
                                 + gateway.server.options().label());
         text.append("\n\n");
-        for (Endpoint endpoint : Endpoint.values()) {
-            if (endpoint != Endpoint.NONE) {
-                text.append(String.format("%-24s %s%n", endpoint.allowed(), endpoint.template()));
-            }
+        for (Endpoint endpoint : endpoints) {
+            text.append(String.format("%-24s %s%n", endpoint.allowed(), endpoint.template()));
         }
         return Reply.text(HttpResponseStatus.OK, "text/plain; charset=utf-8", text.toString());
     }
 
-    Reply asset(Exchange exchange) throws RefusedRequestException {
+    void asset(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         PageAssets.Asset asset = PageAssets.INSTANCE
-                .find(exchange.target.key())
+                .find(target.key())
                 .orElseThrow(() -> new RefusedRequestException(new Problem(
                         HttpResponseStatus.NOT_FOUND,
                         "no-such-route",
@@ -90,6 +89,6 @@ final class PageRoutes {
         if (gzip) {
             reply.headers().set(HttpHeaderNames.CONTENT_ENCODING, "gzip");
         }
-        return reply;
+        exchange.answer(reply);
     }
 }

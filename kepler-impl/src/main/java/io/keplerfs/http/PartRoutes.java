@@ -26,7 +26,6 @@ import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import io.keplerfs.wire.NotesJson;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,14 +100,14 @@ record PartRoutes(KeplerCluster cluster) {
                         upload.putAsync(number, pipe, all), part -> exchange.answer(Reply.json(json(part)))));
     }
 
-    /** Describes or aborts an upload. */
-    void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+    void abort(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         PartUpload upload = upload(target);
-        if (exchange.request().method().equals(HttpMethod.DELETE)) {
-            target.query().allowOnly(UPLOAD);
-            exchange.then(upload.abortAsync(), done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
-            return;
-        }
+        target.query().allowOnly(UPLOAD);
+        exchange.then(upload.abortAsync(), done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
+    }
+
+    void describe(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        PartUpload upload = upload(target);
         target.query().allowOnly(UPLOAD, "details");
         // The parts first: those of an upload that ends meanwhile must not look lost.
         exchange.then(
@@ -126,7 +125,8 @@ record PartRoutes(KeplerCluster cluster) {
                 }));
     }
 
-    void list(Exchange exchange, RequestTarget target, ListOptions options) throws RefusedRequestException {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        ListOptions options = OptionsParser.page(target.query());
         target.query().allowOnly("prefix", "after", "limit");
         exchange.then(uploads(target).listPageAsync(options), page -> {
             JsonObject json = new JsonObject();

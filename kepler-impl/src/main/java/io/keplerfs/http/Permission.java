@@ -15,6 +15,15 @@ enum Permission {
     /** A valid key with any rights or none, unless the gateway is open. */
     ANY_KEY,
 
+    /** As {@link #ANY_KEY}. The bucket is in the body, so the handler checks the right to read. */
+    SIGN_LINK,
+
+    /** As {@link #ANY_KEY}. The buckets are in the body, so the handler checks the rights to read and to write. */
+    COPY,
+
+    /** The right to read, or a signed link to the file. */
+    READ_OR_LINK(Right.READ),
+
     READ(Right.READ),
     WRITE(Right.WRITE),
     BUCKETS(Right.BUCKETS),

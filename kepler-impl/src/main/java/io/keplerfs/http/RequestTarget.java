@@ -1,64 +1,42 @@
 package io.keplerfs.http;
 
-import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.RequestText;
 import io.keplerfs.wire.BucketNames;
 import io.keplerfs.wire.PercentEncoding;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * Endpoint, names and query parameters of a request, parsed from the target in its first line.
+ * Names and query parameters of a request, parsed from the target in its first line.
  *
  * @param bucket name of the bucket, or empty if the endpoint has none
  * @param key key of the file, or the name for which the endpoint has another placeholder, or empty
  */
-record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParameters query) {
+record RequestTarget(String bucket, String key, QueryParameters query) {
     private static final String KEY = "key";
 
     /** See {@link io.keplerfs.Bucket}. */
     private static final int KEY_BYTES = 1024;
 
     /** The target of a request until it is parsed. */
-    static final RequestTarget NONE = new RequestTarget(Endpoint.NONE, "", "", new QueryParameters(Map.of()));
+    static final RequestTarget NONE = new RequestTarget("", "", new QueryParameters(Map.of()));
 
     /** This target with names that were not in the path, for the audit log. */
     RequestTarget about(String otherBucket, String otherKey) {
-        return new RequestTarget(endpoint, otherBucket, otherKey, query);
-    }
-
-    static Endpoint endpointOf(String target) {
-        return Endpoint.of(path(target));
+        return new RequestTarget(otherBucket, otherKey, query);
     }
 
     /** Parses a request target. Nothing is normalised, so that every key keeps exactly its bytes. */
-    static RequestTarget of(Endpoint endpoint, String method, String target) throws RefusedRequestException {
+    static RequestTarget of(Endpoint endpoint, String target) throws RefusedRequestException {
         String path = path(target);
-        if (endpoint == Endpoint.NONE) {
-            throw new RefusedRequestException(new Problem(
-                    HttpResponseStatus.NOT_FOUND,
-                    "no-such-route",
-                    "No such route",
-                    "there is no route '" + RequestText.printable(path) + "'. GET / lists all routes"));
-        }
-        if (!endpoint.supports(method)) {
-            throw new RefusedRequestException(new Problem(
-                            HttpResponseStatus.METHOD_NOT_ALLOWED,
-                            "method-not-allowed",
-                            "Method not allowed",
-                            endpoint.template() + " does not support " + RequestText.printable(method)
-                                    + ". It supports " + endpoint.allowed())
-                    .withHeader("Allow", endpoint.allowed()));
-        }
         // Health probes and metrics scrapers add parameters of their own.
         QueryParameters query = QueryParameters.parse(path.startsWith("/v1/") ? query(target) : "");
         Endpoint.Names names = endpoint.match(path).orElseThrow();
         String bucket = endpoint.template().contains("{bucket}") ? bucket(decode("bucket", names.bucket())) : "";
         String name = decode(KEY, names.name());
         if (!endpoint.template().contains("{key}")) {
-            return new RequestTarget(endpoint, bucket, name, query);
+            return new RequestTarget(bucket, name, query);
         }
         // Many clients remove the path segments "." and "..", so these keys come as a parameter.
         Optional<String> parameter = name.isEmpty() ? query.text(KEY) : Optional.empty();
@@ -68,8 +46,8 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
                     "the parameter key takes only . and .. Write every other key in the path");
         }
         return parameter.isPresent()
-                ? new RequestTarget(endpoint, bucket, key(parameter.get()), query.without(KEY))
-                : new RequestTarget(endpoint, bucket, key(name), query);
+                ? new RequestTarget(bucket, key(parameter.get()), query.without(KEY))
+                : new RequestTarget(bucket, key(name), query);
     }
 
     private static String decode(String name, String encoded) throws RefusedRequestException {
@@ -98,7 +76,7 @@ record RequestTarget(Endpoint endpoint, String bucket, String key, QueryParamete
     }
 
     /** Path of a target. Servers must also accept the absolute form {@code http://host/path} (RFC 9112, section 3.2.2). */
-    private static String path(String target) {
+    static String path(String target) {
         int mark = target.indexOf('?');
         String path = mark < 0 ? target : target.substring(0, mark);
         if (path.startsWith("/")) {

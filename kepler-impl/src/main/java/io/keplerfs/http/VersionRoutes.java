@@ -32,8 +32,9 @@ record VersionRoutes(KeplerCluster cluster, Admission admission) {
         return query.value(name, Optional.empty(), text -> Optional.of(VersionId.parse(text)));
     }
 
-    void list(Exchange exchange, RequestTarget target, ListOptions page) throws RefusedRequestException {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
+        ListOptions page = OptionsParser.page(query);
         query.allowOnly("prefix", "delimiter", "after", "afterVersion", "limit");
         ListOptions options = query.text("delimiter").map(page::withDelimiter).orElse(page);
         exchange.then(

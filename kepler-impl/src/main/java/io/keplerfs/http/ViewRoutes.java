@@ -10,7 +10,6 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
-import io.netty.handler.codec.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,8 +32,12 @@ final class ViewRoutes {
 
     void drain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        boolean cancel = exchange.request().method().equals(HttpMethod.DELETE);
-        change(exchange, node(target.key()), cancel ? views::cancelDrainAsync : views::drainAsync);
+        change(exchange, node(target.key()), views::drainAsync);
+    }
+
+    void cancelDrain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        change(exchange, node(target.key()), views::cancelDrainAsync);
     }
 
     void evict(Exchange exchange, RequestTarget target) throws RefusedRequestException {

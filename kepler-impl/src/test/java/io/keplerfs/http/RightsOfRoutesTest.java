@@ -10,35 +10,44 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Calls each route with each right. A new route does not compile until {@link #needed} says who may call it. */
+/** Calls each route with each right. A new route fails the test until {@link #needed} says who may call it. */
 class RightsOfRoutesTest {
-    private static String needed(Endpoint endpoint, boolean reads) {
-        return switch (endpoint) {
-            case INDEX, ASSET, LIVE, READY, REDUNDANT, SESSION, NONE -> "nothing";
-            case METRICS, BUCKETS, CLUSTER, EVENTS, VIEW, REPAIR -> "a key";
-            case LISTING, VERSIONS, CHANGES, CONFLICTS, OWNERS, FILE_CHUNKS, FILE_COPIES, LINKS -> "read box";
-            case FILE, CONFLICT -> reads ? "read box" : "write box";
-            case NOTES, SETTINGS -> reads ? "read box" : "several rights"; // see NoteRightsTest
-            case UPLOADS -> "read box";
-            case UPLOAD -> "write box";
-            case COPIES -> "a key"; // PartRoutesTest checks the buckets of its body
-            case CHUNK -> "read *";
-            case BUCKET -> "buckets box";
-            case KEYS,
-                    KEY,
-                    ACCESS_KEYS,
-                    ACCESS_KEY,
-                    BACKUP,
-                    DRAIN,
-                    EVICT,
-                    FORCE_VIEW,
-                    REPAIR_THROTTLE,
-                    REPAIR_START,
-                    REPAIR_PAUSE,
-                    REPAIR_RESUME -> "operate *";
+    private static String needed(String path, boolean reads) {
+        return switch (path) {
+            case "/", "/ui/{path}", "/health/live", "/health/ready", "/health/redundant", "/v1/session" -> "nothing";
+            case "/metrics", "/v1/buckets", "/v1/cluster", "/v1/cluster/events", "/v1/cluster/view", "/v1/repair" ->
+                "a key";
+            case "/v1/files/{bucket}",
+                    "/v1/versions/{bucket}",
+                    "/v1/changes/{bucket}",
+                    "/v1/conflicts/{bucket}",
+                    "/v1/owners/{bucket}/{key}",
+                    "/v1/file-chunks/{bucket}/{key}",
+                    "/v1/file-copies/{bucket}/{key}",
+                    "/v1/links" -> "read box";
+            case "/v1/files/{bucket}/{key}", "/v1/conflicts/{bucket}/{key}" -> reads ? "read box" : "write box";
+            // See NoteRightsTest.
+            case "/v1/notes/{bucket}/{key}", "/v1/buckets/{bucket}/settings" -> reads ? "read box" : "several rights";
+            case "/v1/uploads/{bucket}" -> "read box";
+            case "/v1/uploads/{bucket}/{key}" -> "write box";
+            case "/v1/copies" -> "a key"; // PartRoutesTest checks the buckets of its body
+            case "/v1/chunks/{id}" -> "read *";
+            case "/v1/buckets/{bucket}" -> "buckets box";
+            case "/v1/keys",
+                    "/v1/keys/{fingerprint}",
+                    "/v1/access-keys",
+                    "/v1/access-keys/{id}",
+                    "/v1/backup",
+                    "/v1/cluster/members/{node}/drain",
+                    "/v1/cluster/members/{node}/evict",
+                    "/v1/cluster/force-view",
+                    "/v1/repair/throttle",
+                    "/v1/repair/{work}/start",
+                    "/v1/repair/{work}/pause",
+                    "/v1/repair/{work}/resume" -> "operate *";
+            default -> throw new AssertionError("say here who may call " + path);
         };
     }
 
@@ -87,20 +96,18 @@ class RightsOfRoutesTest {
     private static void assertAllowed(RealGateways cluster, Credentials key, int otherwise, String... has)
             throws Exception {
         List<Callable<Object>> calls = new ArrayList<>();
-        for (Endpoint endpoint : Endpoint.values()) {
-            String url = cluster.url(0)
-                    + endpoint.template().replace("{bucket}", "box").replaceAll("\\{\\w+}", "other");
-            Stream.of(endpoint.allowed().split(", "))
-                    .filter(endpoint::supports)
-                    .forEach(method -> calls.add(() -> {
-                        String needed = needed(endpoint, method.equals("GET") || method.equals("HEAD"));
-                        var status = assertThat(cluster.send(method, url, key, "{\"bucket\":\"box\",\"key\":\"file\"}")
-                                        .status())
-                                .as("%s %s with %s", method, endpoint, List.of(has));
-                        return needed.equals("nothing") || List.of(has).contains(needed)
-                                ? status.isNotIn(401, 403, 500)
-                                : status.isEqualTo(otherwise);
-                    }));
+        for (ListedRoute route : ListedRoute.all(cluster)) {
+            String method = route.method();
+            String url = cluster.url(0) + route.example();
+            String needed = needed(route.path(), method.equals("GET") || method.equals("HEAD"));
+            calls.add(() -> {
+                var status = assertThat(cluster.send(method, url, key, "{\"bucket\":\"box\",\"key\":\"file\"}")
+                                .status())
+                        .as("%s with %s", route, List.of(has));
+                return needed.equals("nothing") || List.of(has).contains(needed)
+                        ? status.isNotIn(401, 403, 500)
+                        : status.isEqualTo(otherwise);
+            });
         }
         // Each refusal waits until the keys are read again, so the calls run side by side.
         ExecutorService threads = Executors.newFixedThreadPool(calls.size());

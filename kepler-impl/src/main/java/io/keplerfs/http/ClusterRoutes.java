@@ -1,0 +1,77 @@
+package io.keplerfs.http;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.web.ConnectionBudget;
+import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
+import io.keplerfs.web.RequestText;
+import io.netty.handler.codec.http.HttpResponseStatus;
+
+/** Tells how the cluster is, and which members hold a file or a chunk. Thread-safe, and never blocks. */
+record ClusterRoutes(GatewayContext gateway, ClusterAdmin admin) {
+    /** Memory for the answers of the owners about one chunk. */
+    private static final long COPIES_BYTES_PER_CHUNK = 512;
+
+    void live(Exchange exchange, RequestTarget target) {
+        exchange.then(gateway.health.liveness(), health -> probe(exchange, health.live(), Json.liveness(health)));
+    }
+
+    void ready(Exchange exchange, RequestTarget target) {
+        exchange.then(gateway.health.health(false), health -> probe(exchange, health.ready(), Json.health(health)));
+    }
+
+    void redundant(Exchange exchange, RequestTarget target) {
+        exchange.then(gateway.health.health(true), health -> {
+            JsonObject json = Json.health(health);
+            json.addProperty("redundant", health.redundant());
+            probe(exchange, health.redundant(), json);
+        });
+    }
+
+    private static void probe(Exchange exchange, boolean healthy, JsonObject json) {
+        HttpResponseStatus status = healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE;
+        exchange.answer(exchange.caller.isStranger() ? Reply.empty(status) : Reply.json(status, json));
+    }
+
+    void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.then(gateway.cluster.statusAsync(), status -> exchange.answer(Reply.json(Json.status(status))));
+    }
+
+    void owners(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.then(
+                admin.manifestOwnersAsync(target.bucket(), target.key()),
+                owners -> exchange.answer(Reply.json(Json.owners(owners))));
+    }
+
+    void chunk(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        ChunkId id = RequestText.parse("chunk id of 64 hexadecimal digits", target.key(), ChunkId::parse);
+        exchange.then(admin.chunkAsync(id), report -> exchange.answer(Reply.json(Json.chunk(report))));
+    }
+
+    void chunks(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        query.allowOnly("from", "limit");
+        exchange.then(
+                admin.chunksAsync(target.bucket(), target.key(), from(query), OptionsParser.limit(query)),
+                chunks -> exchange.answer(Reply.json(Json.chunks(chunks))));
+    }
+
+    void copies(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("from", "limit");
+        long from = from(target.query());
+        int limit = OptionsParser.limit(target.query());
+        exchange.reserve(limit * COPIES_BYTES_PER_CHUNK, ConnectionBudget.Need.REQUEST);
+        exchange.then(
+                gateway.monitor.copies(target.bucket(), target.key(), from, limit),
+                copies -> exchange.answer(Reply.json(MonitorJson.copies(copies))));
+    }
+
+    private static long from(QueryParameters query) throws RefusedRequestException {
+        return query.value("from", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE));
+    }
+}
