@@ -10,6 +10,7 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
+import io.keplerfs.json.Codec;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.format.DateTimeFormatterBuilder;
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
  * value of the wrong type. Their messages repeat no secret.
  */
 public final class AccessJson {
+    public static final Codec<AccessKey> KEY = Codec.ofTree(AccessJson::of, AccessJson::key);
+    public static final Codec<List<AccessKey>> KEYS = KEY.listIn("accessKeys");
+
     private AccessJson() {}
 
     public static JsonObject of(AccessKey key) {

@@ -1,5 +1,7 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+
 import com.google.gson.JsonObject;
 import io.keplerfs.Waiting;
 import io.keplerfs.access.AccessJson;
@@ -7,13 +9,11 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.values.VersionId;
-import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import okhttp3.Response;
 
 /** Changes access keys and signs links over HTTP. Thread-safe. */
 record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
@@ -36,25 +36,22 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
         JsonObject body = AccessJson.of(options);
         body.addProperty("id", id);
         body.addProperty("secret", secret);
-        return client.write(() -> requests.createAccessKey(body), RemoteAccessKeys::key);
+        return client.write(() -> requests.createAccessKey(body), as(AccessJson.KEY));
     }
 
     @Override
     public CompletableFuture<List<AccessKey>> listAsync() {
-        return client.async(() -> client.send(
-                requests.accessKeys(),
-                response ->
-                        ResponseJson.parsed(response, json -> ResponseJson.list(json, "accessKeys", AccessJson::key))));
+        return client.async(() -> client.send(requests.accessKeys(), as(AccessJson.KEYS)));
     }
 
     @Override
     public CompletableFuture<AccessKey> getAsync(String id) {
-        return client.async(() -> client.send(requests.accessKey(id), RemoteAccessKeys::key));
+        return client.async(() -> client.send(requests.accessKey(id), as(AccessJson.KEY)));
     }
 
     @Override
     public CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes) {
-        return client.write(() -> requests.changeAccessKey(id, AccessJson.of(changes)), RemoteAccessKeys::key);
+        return client.write(() -> requests.changeAccessKey(id, AccessJson.of(changes)), as(AccessJson.KEY));
     }
 
     @Override
@@ -78,9 +75,5 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
                         response,
                         json -> URI.create(
                                 Attempt.of(response.request()).gateway() + AccessJson.required(json, "path")))));
-    }
-
-    private static AccessKey key(Response response) throws IOException {
-        return ResponseJson.parsed(response, AccessJson::key);
     }
 }

@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
@@ -24,6 +27,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.json.FileJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -99,7 +103,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
-        return client.write(() -> join(key, new JsonObject(), pieces, options), ResponseJson::fileInfo);
+        return client.write(() -> join(key, new JsonObject(), pieces, options), as(UNFILTERED.file()));
     }
 
     /** @param to names the part, if the target is one */
@@ -144,7 +148,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     private FileInfo send(String key, UploadBody body, PutOptions options) throws IOException {
         return client.send(
                 requests.put("put " + name + "/" + key, () -> ApiUrls.file(name, key), body, options),
-                ResponseJson::fileInfo);
+                as(UNFILTERED.file()));
     }
 
     @Override
@@ -194,12 +198,12 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
-        return client.async(() -> client.send(requests.list(name, options), ResponseJson::listPage));
+        return client.async(() -> client.send(requests.list(name, options), as(UNFILTERED.files())));
     }
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return client.async(() -> client.send(requests.changes(name, cursor), ResponseJson::changePage));
+        return client.async(() -> client.send(requests.changes(name, cursor), as(FileJson.CHANGES)));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -18,6 +20,8 @@ import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeMaintenance;
+import io.keplerfs.json.ClusterJson;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.wire.NotesJson;
 import java.io.IOException;
@@ -62,7 +66,7 @@ public final class RemoteCluster
         this(
                 requests,
                 client,
-                new EventPoller(() -> client.send(requests.status(), ResponseJson::status), pollPeriod, threads));
+                new EventPoller(() -> client.send(requests.status(), as(ClusterJson.STATUS)), pollPeriod, threads));
     }
 
     private RemoteCluster(RequestFactory requests, GatewayClient client, EventPoller events) {
@@ -118,14 +122,14 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        return client.write(() -> requests.createBucket(name, Optional.of(settings)), ResponseJson::bucket);
+        return client.write(() -> requests.createBucket(name, Optional.of(settings)), as(FileJson.BUCKET));
     }
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
         return client.async(() -> client.send(
                 requests.harmless("describe bucket " + name, "GET", () -> ApiUrls.settings(name)),
-                ResponseJson::bucket));
+                as(FileJson.BUCKET)));
     }
 
     @Override
@@ -136,7 +140,7 @@ public final class RemoteCluster
                         () -> ApiUrls.settings(seen.name()),
                         NotesJson.etag(seen),
                         NotesJson.of(settings)),
-                ResponseJson::bucket);
+                as(FileJson.BUCKET));
     }
 
     @Override
@@ -151,7 +155,7 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return client.async(() -> client.send(requests.buckets(), ResponseJson::buckets));
+        return client.async(() -> client.send(requests.buckets(), as(FileJson.BUCKETS)));
     }
 
     @Override
@@ -162,22 +166,22 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
-        return client.async(() -> client.send(requests.status(), ResponseJson::status));
+        return client.async(() -> client.send(requests.status(), as(ClusterJson.STATUS)));
     }
 
     @Override
     public CompletableFuture<List<Member>> manifestOwnersAsync(String bucket, String key) {
-        return client.async(() -> client.send(requests.owners(bucket, key), ResponseJson::owners));
+        return client.async(() -> client.send(requests.owners(bucket, key), as(ClusterJson.OWNERS)));
     }
 
     @Override
     public CompletableFuture<List<ChunkId>> chunksAsync(String bucket, String key, long from, int limit) {
-        return client.async(() -> client.send(requests.chunks(bucket, key, from, limit), ResponseJson::chunks));
+        return client.async(() -> client.send(requests.chunks(bucket, key, from, limit), as(ClusterJson.CHUNKS)));
     }
 
     @Override
     public CompletableFuture<ChunkReport> chunkAsync(ChunkId id) {
-        return client.async(() -> client.send(requests.chunk(id), ResponseJson::chunk));
+        return client.async(() -> client.send(requests.chunk(id), as(ClusterJson.CHUNK)));
     }
 
     @Override
@@ -207,7 +211,7 @@ public final class RemoteCluster
 
     @Override
     public MetadataBackup backup(Path to) throws IOException {
-        return client.sendToOne(requests.backup(to), ResponseJson::backup);
+        return client.sendToOne(requests.backup(to), ClusterJson.BACKUP::read);
     }
 
     /** Running calls fail with UnavailableException, or with IndeterminateException if they may have changed something. */

@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
@@ -26,7 +29,7 @@ record RemoteConflicts(Bucket bucket, RequestFactory requests, GatewayClient cli
             return CompletableFuture.failedFuture(new InvalidRequestException(
                     "a list of conflicts has neither delimiter nor consistency. Leave them out"));
         }
-        return client.async(() -> client.send(requests.conflicts(bucket.name(), options), ResponseJson::conflictPage));
+        return client.async(() -> client.send(requests.conflicts(bucket.name(), options), as(UNFILTERED.conflicts())));
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
@@ -8,6 +11,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
@@ -46,7 +50,7 @@ record RemoteFile(
                 request(location, Request.Builder::head),
                 response -> Optional.of(FileHeaders.read(bucket, key, response))
                         .filter(file -> !FileHeaders.omitNotes(response)));
-        return complete.isPresent() ? complete.get() : show("info", ResponseJson::fileInfo);
+        return complete.isPresent() ? complete.get() : show("info", as(UNFILTERED.file()));
     }
 
     CompletableFuture<FileSnapshot> snapshotAsync() {
@@ -79,12 +83,12 @@ record RemoteFile(
 
     private FileStream stream(FileInfo headers, Response response) throws IOException {
         RemoteFile version = at(headers.version());
-        FileInfo file = FileHeaders.omitNotes(response) ? version.show("info", ResponseJson::fileInfo) : headers;
+        FileInfo file = FileHeaders.omitNotes(response) ? version.show("info", as(UNFILTERED.file())) : headers;
         return new FileStream(file, new RemoteStream(file, version, response));
     }
 
     List<PartInfo> parts() throws IOException {
-        return show("parts", response -> ResponseJson.parts(response, "parts"));
+        return show("parts", as(FileJson.PARTS_OF_FILE));
     }
 
     /** The request for the bytes {@code first} to {@code last}. */

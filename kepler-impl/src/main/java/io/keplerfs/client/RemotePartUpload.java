@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.FileInfo;
@@ -11,6 +14,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.json.FileJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -29,14 +33,14 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
     @Override
     public CompletableFuture<PartUploadInfo> infoAsync() {
         return client.async(
-                () -> client.send(requests.harmless("read " + this, "GET", this::url), ResponseJson::upload));
+                () -> client.send(requests.harmless("read " + this, "GET", this::url), as(UNFILTERED.upload())));
     }
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
         return client.async(() -> client.send(
                 requests.harmless("list the parts of " + this, "GET", () -> with(url(), "details", "")),
-                response -> ResponseJson.parts(response, "details")));
+                as(FileJson.PARTS_OF_UPLOAD)));
     }
 
     @Override
@@ -61,7 +65,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
                         () -> with(url(), "part", Integer.toString(number)),
                         body,
                         options),
-                ResponseJson::part);
+                as(FileJson.PART));
     }
 
     @Override
@@ -69,7 +73,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
         JsonObject to = new JsonObject();
         to.addProperty("upload", id);
         to.addProperty("part", number);
-        return client.write(() -> bucket.join(key, to, List.of(piece), options), ResponseJson::part);
+        return client.write(() -> bucket.join(key, to, List.of(piece), options), as(FileJson.PART));
     }
 
     @Override
@@ -92,7 +96,7 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
     }
 
     private CompletableFuture<FileInfo> completeWith(JsonObject body, PutOptions options) {
-        return client.write(() -> requests.post("complete " + this, this::url, body, options), ResponseJson::fileInfo);
+        return client.write(() -> requests.post("complete " + this, this::url, body, options), as(UNFILTERED.file()));
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import com.google.gson.JsonObject;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PartLayout;
@@ -37,7 +40,7 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
             // It is repeated like a read. An upload whose id was lost has no parts, and expires.
             return get(
                     key,
-                    client.send(GatewayRequest.read(what, begin, options.timeout()), ResponseJson::upload)
+                    client.send(GatewayRequest.read(what, begin, options.timeout()), as(UNFILTERED.upload()))
                             .id());
         });
     }
@@ -49,6 +52,6 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
 
     @Override
     public CompletableFuture<PartUploadPage> listPageAsync(ListOptions options) {
-        return client.async(() -> client.send(requests.uploads(bucket.name(), options), ResponseJson::uploadPage));
+        return client.async(() -> client.send(requests.uploads(bucket.name(), options), as(UNFILTERED.uploads())));
     }
 }

@@ -1,8 +1,11 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.util.List;
@@ -18,7 +21,7 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<RepairReport> statusAsync() {
-        return client.async(() -> client.send(requests.repair(), ResponseJson::repair));
+        return client.async(() -> client.send(requests.repair(), as(ClusterJson.REPAIR)));
     }
 
     @Override
@@ -37,11 +40,11 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
     }
 
     private CompletableFuture<RepairReport> command(RepairJob job, String command, List<NodeId> nodes) {
-        return client.async(() -> client.send(requests.repairCommand(job, command, nodes), ResponseJson::repair));
+        return client.async(() -> client.send(requests.repairCommand(job, command, nodes), as(ClusterJson.REPAIR)));
     }
 
     @Override
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
-        return client.async(() -> client.send(requests.throttle(bytesPerSecond, nodes), ResponseJson::repair));
+        return client.async(() -> client.send(requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR)));
     }
 }

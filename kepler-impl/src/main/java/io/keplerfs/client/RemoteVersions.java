@@ -1,5 +1,8 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+import static io.keplerfs.json.FileJson.UNFILTERED;
+
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -12,13 +15,17 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.wire.NotesJson;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import okhttp3.HttpUrl;
+import okhttp3.Response;
 
 /** Lists, reads and removes the versions of one bucket over HTTP. Thread-safe. */
 record RemoteVersions(String bucket, RequestFactory requests, GatewayClient client)
         implements Versions, Waiting.Direct<Versions> {
+    private static final int NO_CONTENT = 204;
+
     @Override
     public Versions direct() {
         return new RemoteVersions(bucket, requests, client.direct());
@@ -32,7 +39,7 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                     afterVersion.ifPresent(id -> url.addQueryParameter("afterVersion", id.toString()));
                     return url.build();
                 }),
-                VersionResponses::versionPage));
+                as(UNFILTERED.versions())));
     }
 
     @Override
@@ -42,7 +49,7 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                     HttpUrl notes = ApiUrls.notes(bucket, key);
                     return version.map(id -> ApiUrls.withVersion(notes, id)).orElse(notes);
                 }),
-                VersionResponses::version));
+                RemoteVersions::version));
     }
 
     @Override
@@ -60,7 +67,7 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                         "delete " + bucket + "/" + key + " v" + version,
                         () -> url(ApiUrls.file(bucket, key), version, options.overridesHold()),
                         options),
-                VersionResponses::version);
+                RemoteVersions::version);
     }
 
     @Override
@@ -71,7 +78,7 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                         () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold),
                         NotesJson.etag(seen),
                         NotesJson.of(notes)),
-                ResponseJson::fileInfo);
+                as(UNFILTERED.file()));
     }
 
     private static HttpUrl url(HttpUrl file, VersionId version, boolean overrideHold) {
@@ -79,5 +86,12 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
         return overrideHold
                 ? url.newBuilder().addQueryParameter("overrideHold", "true").build()
                 : url;
+    }
+
+    /** Empty if the gateway says that there is no such version. */
+    private static Optional<FileVersion> version(Response response) throws IOException {
+        return response.code() == NO_CONTENT
+                ? Optional.empty()
+                : Optional.of(as(UNFILTERED.version()).read(response));
     }
 }

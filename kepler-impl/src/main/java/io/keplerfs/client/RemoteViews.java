@@ -1,8 +1,11 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.ResponseJson.as;
+
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +20,7 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ViewStatus> statusAsync() {
-        return client.async(() -> client.send(requests.view(), ResponseJson::view));
+        return client.async(() -> client.send(requests.view(), as(ClusterJson.VIEW)));
     }
 
     @Override
@@ -43,7 +46,7 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
     @SuppressWarnings("NullAway") // a Void is always null
     private CompletableFuture<Void> change(GatewayRequest request) {
         return client.write(() -> request, response -> {
-            ResponseJson.view(response);
+            ResponseJson.parsed(response, ClusterJson.VIEW::read);
             return null;
         });
     }

@@ -45,11 +45,7 @@ final class AccessRoutes {
 
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.then(admin.accessKeys().listAsync(), keys -> {
-            JsonObject json = new JsonObject();
-            json.add("accessKeys", Json.array(keys, AccessJson::of));
-            exchange.answer(Reply.json(json));
-        });
+        exchange.answer(admin.accessKeys().listAsync(), AccessJson.KEYS);
     }
 
     /** Creates a key, or imports one if the body has its id and secret. */
@@ -81,8 +77,7 @@ final class AccessRoutes {
 
     void get(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.then(
-                admin.accessKeys().getAsync(target.key()), key -> exchange.answer(Reply.json(AccessJson.of(key))));
+        exchange.answer(admin.accessKeys().getAsync(target.key()), AccessJson.KEY);
     }
 
     void change(Exchange exchange, RequestTarget target, JsonObject body) {

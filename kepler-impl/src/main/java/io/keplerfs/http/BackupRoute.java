@@ -1,9 +1,8 @@
 package io.keplerfs.http;
 
-import com.google.gson.JsonObject;
 import io.keplerfs.admin.MetadataBackup;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -24,7 +23,7 @@ record BackupRoute(Function<Path, CompletableFuture<MetadataBackup>> backups) {
                 .orElseThrow(() -> RefusedRequestException.invalid(
                         "the parameter to is missing. Give the absolute path of the new file: ?to=/backups/a.db")));
         exchange.target = target.about("", to.toString());
-        exchange.then(backups.apply(to), backup -> exchange.answer(Reply.json(json(backup))));
+        exchange.answer(backups.apply(to), ClusterJson.BACKUP);
     }
 
     private static Path path(String text) throws RefusedRequestException {
@@ -39,14 +38,5 @@ record BackupRoute(Function<Path, CompletableFuture<MetadataBackup>> backups) {
         }
         throw RefusedRequestException.invalid("'" + RequestText.printable(text)
                 + "' is not an absolute path. The working directory of the node can differ from yours");
-    }
-
-    private static JsonObject json(MetadataBackup backup) {
-        JsonObject json = new JsonObject();
-        json.addProperty("file", backup.file().toString());
-        json.addProperty("sizeBytes", backup.sizeBytes());
-        json.addProperty("registers", backup.registers());
-        json.addProperty("chunks", backup.chunks());
-        return json;
     }
 }

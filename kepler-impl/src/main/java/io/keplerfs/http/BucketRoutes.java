@@ -11,32 +11,35 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.Caller;
 import io.keplerfs.admin.Right;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.WebExchange;
 import io.keplerfs.wire.NotesJson;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
 
 /** Serves {@code /v1/buckets}: buckets and their settings. Thread-safe, and never blocks. */
 record BucketRoutes(KeplerCluster cluster) {
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         Caller caller = exchange.caller;
-        exchange.then(
-                cluster.bucketsAsync(),
-                all -> exchange.answer(Reply.json(Json.buckets(all.stream()
-                        .filter(bucket -> caller.rights().allows(Right.READ, bucket.name()))
-                        .map(bucket -> NoteRights.shown(caller, bucket))
-                        .toList()))));
+        exchange.then(cluster.bucketsAsync(), all -> {
+            List<BucketInfo> shown = all.stream()
+                    .filter(bucket -> caller.rights().allows(Right.READ, bucket.name()))
+                    .map(bucket -> NoteRights.shown(caller, bucket))
+                    .toList();
+            exchange.answer(Exchange.json(HttpResponseStatus.OK, FileJson.BUCKETS, shown));
+        });
     }
 
     void create(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         target.query().allowOnly();
         BucketSettings settings = new NoteRights(exchange.caller, target.bucket()).settings(body);
         exchange.then(cluster.createBucketAsync(target.bucket(), settings), bucket -> {
-            Reply reply =
-                    Reply.json(HttpResponseStatus.CREATED, Json.bucket(NoteRights.shown(exchange.caller, bucket)));
+            Reply reply = Exchange.json(
+                    HttpResponseStatus.CREATED, FileJson.BUCKET, NoteRights.shown(exchange.caller, bucket));
             reply.headers().set(HttpHeaderNames.LOCATION, "/v1/files/" + bucket.name());
             exchange.answer(reply);
         });
@@ -81,7 +84,7 @@ record BucketRoutes(KeplerCluster cluster) {
 
     private static void answer(Exchange exchange, BucketInfo bucket) {
         BucketInfo shown = NoteRights.shown(exchange.caller, bucket);
-        JsonObject json = Json.bucket(shown);
+        JsonObject json = FileJson.BUCKET.tree(shown);
         json.add("settings", NotesJson.of(shown.settings())); // even the defaults, for a client to edit
         Reply reply = Reply.json(json);
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(NotesJson.etag(shown)));

@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import com.google.gson.JsonObject;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.monitor.ClusterSnapshot;
 import io.keplerfs.monitor.EventLog;
 import io.keplerfs.monitor.RepairSummary;
@@ -57,7 +58,8 @@ final class ClusterEvents {
     /** Returns the events that lead from the last snapshot to this one. */
     String advance(ClusterSnapshot next, long nowNanos) {
         NodeHealth health = next.status().health();
-        String healthChange = health.equals(cluster.status().health()) ? "" : event("health", Json.health(health));
+        String healthChange =
+                health.equals(cluster.status().health()) ? "" : event("health", ClusterJson.HEALTH.tree(health));
         cluster = next;
         return healthChange + repairChange() + newEntries() + memberChanges() + traffic(nowNanos) + heartbeat(nowNanos);
     }

@@ -2,6 +2,7 @@ package io.keplerfs.http;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.web.ConnectionBudget;
 import io.keplerfs.web.RefusedRequestException;
@@ -15,16 +16,23 @@ record ClusterRoutes(GatewayContext gateway, ClusterAdmin admin) {
     private static final long COPIES_BYTES_PER_CHUNK = 512;
 
     void live(Exchange exchange, RequestTarget target) {
-        exchange.then(gateway.health.liveness(), health -> probe(exchange, health.live(), Json.liveness(health)));
+        exchange.then(gateway.health.liveness(), health -> {
+            JsonObject json = new JsonObject();
+            json.addProperty("live", health.live());
+            json.addProperty("reason", health.reason());
+            probe(exchange, health.live(), json);
+        });
     }
 
     void ready(Exchange exchange, RequestTarget target) {
-        exchange.then(gateway.health.health(false), health -> probe(exchange, health.ready(), Json.health(health)));
+        exchange.then(
+                gateway.health.health(false),
+                health -> probe(exchange, health.ready(), ClusterJson.HEALTH.tree(health)));
     }
 
     void redundant(Exchange exchange, RequestTarget target) {
         exchange.then(gateway.health.health(true), health -> {
-            JsonObject json = Json.health(health);
+            JsonObject json = ClusterJson.HEALTH.tree(health);
             json.addProperty("redundant", health.redundant());
             probe(exchange, health.redundant(), json);
         });
@@ -37,28 +45,26 @@ record ClusterRoutes(GatewayContext gateway, ClusterAdmin admin) {
 
     void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.then(gateway.cluster.statusAsync(), status -> exchange.answer(Reply.json(Json.status(status))));
+        exchange.answer(gateway.cluster.statusAsync(), ClusterJson.STATUS);
     }
 
     void owners(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.then(
-                admin.manifestOwnersAsync(target.bucket(), target.key()),
-                owners -> exchange.answer(Reply.json(Json.owners(owners))));
+        exchange.answer(admin.manifestOwnersAsync(target.bucket(), target.key()), ClusterJson.OWNERS);
     }
 
     void chunk(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         ChunkId id = RequestText.parse("chunk id of 64 hexadecimal digits", target.key(), ChunkId::parse);
-        exchange.then(admin.chunkAsync(id), report -> exchange.answer(Reply.json(Json.chunk(report))));
+        exchange.answer(admin.chunkAsync(id), ClusterJson.CHUNK);
     }
 
     void chunks(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();
         query.allowOnly("from", "limit");
-        exchange.then(
+        exchange.answer(
                 admin.chunksAsync(target.bucket(), target.key(), from(query), OptionsParser.limit(query)),
-                chunks -> exchange.answer(Reply.json(Json.chunks(chunks))));
+                ClusterJson.CHUNKS);
     }
 
     void copies(Exchange exchange, RequestTarget target) throws RefusedRequestException {

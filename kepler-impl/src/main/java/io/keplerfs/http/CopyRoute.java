@@ -9,9 +9,9 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.Right;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.Reply;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -68,9 +68,7 @@ record CopyRoute(KeplerCluster cluster, Admission admission) {
             new NoteRights(exchange.caller, bucket.name()).checkPart(options.notes());
             PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
             int number = PartRoutes.number(AccessJson.required(to, "part"));
-            exchange.then(
-                    exchange.join(() -> upload.joinAsync(number, pieces.get(0), options)),
-                    part -> exchange.answer(Reply.json(PartRoutes.json(part))));
+            exchange.answer(exchange.join(() -> upload.joinAsync(number, pieces.get(0), options)), FileJson.PART);
         } else {
             throw RefusedRequestException.invalid("a part is made of one piece, not " + pieces.size());
         }

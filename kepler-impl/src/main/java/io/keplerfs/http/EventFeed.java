@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.fatal.OutOfMemory;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.monitor.ClusterSnapshot;
 import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
@@ -102,7 +103,7 @@ final class EventFeed {
         return ClusterAdmin.of(gateway.cluster)
                 .views()
                 .statusAsync()
-                .thenApply(view -> ClusterEvents.event("view", ViewRoutes.json(view)));
+                .thenApply(view -> ClusterEvents.event("view", ClusterJson.VIEW.tree(view)));
     }
 
     private void publish(ClusterSnapshot cluster, String viewChange, boolean withHistory) {

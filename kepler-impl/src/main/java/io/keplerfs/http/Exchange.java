@@ -1,16 +1,21 @@
 package io.keplerfs.http;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.json.Codec;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.web.HttpConnection;
 import io.keplerfs.web.JoinBudget;
 import io.keplerfs.web.RefusedRequestException;
+import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import io.keplerfs.web.RequestValidator;
 import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import java.util.List;
 import java.util.Optional;
@@ -84,6 +89,24 @@ final class Exchange extends WebExchange {
     @Override
     public HttpConnection connection() {
         return super.connection();
+    }
+
+    /** Sends the result of a call as JSON. */
+    <T> void answer(CompletableFuture<T> call, Codec<T> codec) {
+        then(call, result -> answer(json(HttpResponseStatus.OK, codec, result)));
+    }
+
+    static <T> Reply json(HttpResponseStatus status, Codec<T> codec, T value) {
+        return Reply.text(status, "application/json", codec.write(value));
+    }
+
+    Reply describe(HttpResponseStatus status, FileInfo file) {
+        return json(status, filesOf(file.bucket()).file(), file);
+    }
+
+    /** Writes the files of a bucket with the notes that the caller may see. */
+    FileJson filesOf(String bucket) {
+        return new FileJson(new NoteRights(caller, bucket)::shown);
     }
 
     /** Runs a copy or a completion within the {@link JoinBudget}. */

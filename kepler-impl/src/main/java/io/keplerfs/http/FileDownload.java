@@ -1,7 +1,6 @@
 package io.keplerfs.http;
 
 import com.google.common.base.CharMatcher;
-import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
@@ -9,6 +8,8 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.json.FileJson;
+import io.keplerfs.json.JsonTime;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.BodyParts;
 import io.keplerfs.web.ByteRange;
@@ -70,13 +71,8 @@ final class FileDownload {
     private void show(Exchange exchange, FileSnapshot snapshot) throws RefusedRequestException {
         switch (exchange.target.query().text(SHOW).orElse("content")) {
             case "content" -> respond(exchange, snapshot);
-            case "info" -> exchange.answer(new FileJson(exchange.caller).file(HttpResponseStatus.OK, snapshot.info()));
-            case "parts" ->
-                exchange.then(snapshot.partsAsync(), parts -> {
-                    JsonObject json = new JsonObject();
-                    json.add("parts", Json.array(parts, PartRoutes::json));
-                    exchange.answer(Reply.json(json));
-                });
+            case "info" -> exchange.answer(exchange.describe(HttpResponseStatus.OK, snapshot.info()));
+            case "parts" -> exchange.answer(snapshot.partsAsync(), FileJson.PARTS_OF_FILE);
             default -> throw RefusedRequestException.invalid("the parameter show must be content, info or parts");
         }
     }
@@ -88,7 +84,7 @@ final class FileDownload {
             case FAILED ->
                 throw new RefusedRequestException(
                         Problem.preconditionFailed(file.bucket() + "/" + file.key() + " is now version "
-                                        + file.etag() + " of " + Json.time(file.modifiedAt())
+                                        + file.etag() + " of " + JsonTime.format(file.modifiedAt())
                                         + ", which If-Match or If-Unmodified-Since of the request excludes")
                                 .withHeader("ETag", EntityTag.quoted(file.etag())));
             case NOT_MODIFIED -> {
@@ -167,7 +163,7 @@ final class FileDownload {
     private void validators(FileInfo file, HttpHeaders headers) {
         headers.set(HttpHeaderNames.ETAG, EntityTag.quoted(file.etag()));
         headers.set(HttpHeaderNames.LAST_MODIFIED, HttpDate.format(lastModified(file)));
-        headers.set("X-Kepler-Modified-At", Json.time(file.modifiedAt()));
+        headers.set("X-Kepler-Modified-At", JsonTime.format(file.modifiedAt()));
         headers.set(HttpHeaderNames.CACHE_CONTROL, "no-cache");
     }
 

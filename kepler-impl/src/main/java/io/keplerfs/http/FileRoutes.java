@@ -3,6 +3,7 @@ package io.keplerfs.http;
 import io.keplerfs.Consistency;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
@@ -17,9 +18,9 @@ record FileRoutes(KeplerCluster cluster, VersionRoutes versions) {
         ListOptions options = OptionsParser.page(query)
                 .withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
         options = query.text("delimiter").map(options::withDelimiter).orElse(options);
-        exchange.then(
+        exchange.answer(
                 cluster.bucket(target.bucket()).listPageAsync(options),
-                page -> exchange.answer(new FileJson(exchange.caller).page(page)));
+                exchange.filesOf(target.bucket()).files());
     }
 
     void delete(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -36,17 +37,16 @@ record FileRoutes(KeplerCluster cluster, VersionRoutes versions) {
 
     void changes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly("cursor");
-        exchange.then(
-                cluster.bucket(target.bucket()).changePageAsync(target.query().text("cursor")),
-                page -> exchange.answer(FileJson.changes(page)));
+        exchange.answer(
+                cluster.bucket(target.bucket()).changePageAsync(target.query().text("cursor")), FileJson.CHANGES);
     }
 
     void conflicts(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly("prefix", "after", "limit");
         ListOptions options = OptionsParser.page(target.query());
-        exchange.then(
+        exchange.answer(
                 cluster.bucket(target.bucket()).conflicts().listPageAsync(options),
-                page -> exchange.answer(new FileJson(exchange.caller).conflicts(page)));
+                exchange.filesOf(target.bucket()).conflicts());
     }
 
     void dropConflict(Exchange exchange, RequestTarget target) throws RefusedRequestException {

@@ -40,7 +40,7 @@ final class FileUpload {
     /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
     static Reply reply(Exchange exchange, FileInfo written, PutOptions options) {
         HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
-        Reply reply = new FileJson(exchange.caller).file(status, written);
+        Reply reply = exchange.describe(status, written);
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));
         return reply;
     }

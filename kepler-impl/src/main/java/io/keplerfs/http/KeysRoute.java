@@ -1,13 +1,12 @@
 package io.keplerfs.http;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.Reply;
 import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
@@ -68,17 +67,7 @@ record KeysRoute(GatewayContext gateway) {
     /** Answers every call with the list of all keys. */
     private void answer(Exchange exchange, Optional<ClusterKeys.Key> added)
             throws IOException, RefusedRequestException {
-        JsonArray list = new JsonArray();
-        for (ClusterKeys.Key key : keys().list()) {
-            JsonObject json = new JsonObject();
-            json.addProperty("fingerprint", key.fingerprint());
-            json.addProperty("primary", key.primary());
-            json.addProperty("configured", key.configured());
-            list.add(json);
-        }
-        JsonObject all = new JsonObject();
-        all.add("keys", list);
-        added.ifPresent(key -> all.addProperty("added", key.fingerprint()));
-        exchange.answer(Reply.json(all));
+        ClusterJson.Keys all = new ClusterJson.Keys(keys().list(), added.map(ClusterKeys.Key::fingerprint));
+        exchange.answer(Exchange.json(HttpResponseStatus.OK, ClusterJson.KEYS, all));
     }
 }

@@ -1,8 +1,12 @@
 package io.keplerfs.http;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.Member;
+import io.keplerfs.json.ClusterJson;
+import io.keplerfs.json.JsonTime;
 import io.keplerfs.monitor.ClusterSnapshot;
 import io.keplerfs.monitor.EventLog;
 import io.keplerfs.monitor.Eviction;
@@ -11,30 +15,33 @@ import io.keplerfs.monitor.NodeReport;
 import io.keplerfs.monitor.RepairSummary;
 import io.keplerfs.monitor.TrafficMeter;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Converts what the monitor has found to the JSON of docs/reference/http.md. */
 final class MonitorJson {
     private MonitorJson() {}
 
     static JsonObject status(ClusterSnapshot cluster, List<EventLog.Entry> log) {
-        JsonObject json = Json.status(cluster.status());
-        json.add("members", Json.array(cluster.status().members(), member -> member(cluster, member)));
+        JsonObject json = ClusterJson.STATUS.tree(cluster.status());
+        json.add("members", array(cluster.status().members(), member -> member(cluster, member)));
         json.addProperty("writableShare", cluster.status().health().writableShare());
-        json.add("log", Json.array(log, MonitorJson::logEntry));
+        json.add("log", array(log, MonitorJson::logEntry));
         return json;
     }
 
     static JsonObject member(ClusterSnapshot cluster, Member member) {
-        JsonObject json = Json.member(member);
+        JsonObject json = ClusterJson.MEMBER.tree(member);
         json.addProperty("role", word(Objects.requireNonNull(cluster.roles().get(member.id()))));
         Optional.ofNullable(cluster.reports().get(member.id())).ifPresent(report -> {
             json.addProperty("version", report.version());
-            json.addProperty("startedAt", Json.time(report.startedAt()));
+            json.addProperty("startedAt", JsonTime.format(report.startedAt()));
             json.addProperty("diskFull", report.diskFull());
             addDisk(json, report);
         });
@@ -74,15 +81,15 @@ final class MonitorJson {
         json.addProperty("damagedCopies", repair.damagedCopies());
         json.addProperty("capBytesPerSecond", repair.capBytesPerSecond());
         json.addProperty("paused", repair.isPaused());
-        json.add("streams", Json.array(repair.largestFlows(), MonitorJson::flow));
-        json.add("silent", Json.ids(repair.silent()));
-        json.add("checking", Json.ids(repair.checking()));
+        json.add("streams", array(repair.largestFlows(), MonitorJson::flow));
+        json.add("silent", ids(repair.silent()));
+        json.add("checking", ids(repair.checking()));
         json.addProperty("complete", repair.isComplete());
         return json;
     }
 
     private static JsonArray flow(RepairSummary.Flow flow) {
-        JsonArray json = Json.ids(List.of(flow.from(), flow.to()));
+        JsonArray json = ids(List.of(flow.from(), flow.to()));
         json.add(flow.bytesPerSecond());
         return json;
     }
@@ -92,7 +99,7 @@ final class MonitorJson {
         cluster.reports().forEach((id, report) -> {
             List<TrafficMeter.Sample> samples = report.traffic();
             if (withHistory) {
-                members.add(id.toString(), Json.array(samples, MonitorJson::point));
+                members.add(id.toString(), array(samples, MonitorJson::point));
             } else if (!samples.isEmpty()) {
                 members.add(id.toString(), point(samples.get(samples.size() - 1)));
             }
@@ -109,7 +116,7 @@ final class MonitorJson {
         JsonObject members = new JsonObject();
         for (Member member : cluster.status().members()) {
             JsonObject json = new JsonObject();
-            member.contact().ifPresent(contact -> json.add("contact", Json.contact(contact)));
+            member.contact().ifPresent(contact -> json.add("contact", ClusterJson.CONTACT.tree(contact)));
             Optional.ofNullable(cluster.reports().get(member.id())).ifPresent(report -> addDisk(json, report));
             members.add(member.id().toString(), json);
         }
@@ -128,7 +135,7 @@ final class MonitorJson {
 
     static JsonObject logEntry(EventLog.Entry entry) {
         JsonObject json = new JsonObject();
-        json.addProperty("at", Json.time(entry.at()));
+        json.addProperty("at", JsonTime.format(entry.at()));
         json.addProperty("tone", word(entry.tone()));
         entry.subject().ifPresent(member -> {
             json.addProperty("node", member.id().toString());
@@ -143,9 +150,9 @@ final class MonitorJson {
         JsonObject json = new JsonObject();
         json.addProperty("version", copies.file().version().toString());
         json.addProperty("sizeBytes", copies.file().sizeBytes());
-        json.add("owners", Json.ids(copies.owners()));
-        json.add("holders", Json.ids(copies.holders()));
-        json.add("chunks", Json.array(copies.chunks(), MonitorJson::chunk));
+        json.add("owners", ids(copies.owners()));
+        json.add("holders", ids(copies.holders()));
+        json.add("chunks", array(copies.chunks(), MonitorJson::chunk));
         return json;
     }
 
@@ -153,7 +160,7 @@ final class MonitorJson {
         JsonObject json = new JsonObject();
         json.addProperty("id", chunk.id().toString());
         chunk.sizeBytes().ifPresent(size -> json.addProperty("sizeBytes", size));
-        json.add("copies", Json.array(chunk.copies(), MonitorJson::copy));
+        json.add("copies", array(chunk.copies(), MonitorJson::copy));
         return json;
     }
 
@@ -161,7 +168,17 @@ final class MonitorJson {
         JsonObject json = new JsonObject();
         json.addProperty("node", copy.node().toString());
         json.addProperty("state", word(copy.state()));
-        copy.verifiedAt().ifPresent(time -> json.addProperty("verifiedAt", Json.time(time)));
+        copy.verifiedAt().ifPresent(time -> json.addProperty("verifiedAt", JsonTime.format(time)));
+        return json;
+    }
+
+    private static JsonArray ids(Collection<NodeId> ids) {
+        return array(ids, id -> new JsonPrimitive(id.toString()));
+    }
+
+    private static <T> JsonArray array(Collection<T> values, Function<T, ? extends JsonElement> converter) {
+        JsonArray json = new JsonArray();
+        values.forEach(value -> json.add(converter.apply(value)));
         return json;
     }
 

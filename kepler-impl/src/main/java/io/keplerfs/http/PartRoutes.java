@@ -10,15 +10,14 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
-import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
-import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.web.BodyPipe;
 import io.keplerfs.web.BodyReceiver;
 import io.keplerfs.web.Problem;
@@ -29,7 +28,6 @@ import io.keplerfs.wire.NotesJson;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,7 +35,6 @@ import java.util.concurrent.CompletableFuture;
 record PartRoutes(KeplerCluster cluster) {
     static final String PART = "part";
     private static final String UPLOAD = "upload";
-    private static final int SHA256_DIGITS = 64;
 
     /** Begins an upload, or completes the one that the request names. */
     void post(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
@@ -56,7 +53,10 @@ record PartRoutes(KeplerCluster cluster) {
                 uploads(target)
                         .beginAsync(target.key(), layout, expires ? options : options.withoutExpiry())
                         .thenCompose(PartUpload::infoAsync),
-                begun -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, json(exchange, begun))));
+                begun -> exchange.answer(Exchange.json(
+                        HttpResponseStatus.CREATED,
+                        exchange.filesOf(target.bucket()).upload(),
+                        begun)));
     }
 
     private void complete(Exchange exchange, PartUpload upload, JsonObject body, PutOptions options)
@@ -93,11 +93,7 @@ record PartRoutes(KeplerCluster cluster) {
         exchange.bodyLength();
         BodyPipe pipe = exchange.newPipe();
         return NotesAfterContent.ifAskedFor(
-                exchange,
-                pipe,
-                options,
-                all -> exchange.then(
-                        upload.putAsync(number, pipe, all), part -> exchange.answer(Reply.json(json(part)))));
+                exchange, pipe, options, all -> exchange.answer(upload.putAsync(number, pipe, all), FileJson.PART));
     }
 
     void abort(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -113,14 +109,14 @@ record PartRoutes(KeplerCluster cluster) {
         exchange.then(
                 upload.partsAsync(),
                 parts -> exchange.then(upload.infoAsync(), info -> {
-                    JsonObject json = json(exchange, info);
+                    JsonObject json = exchange.filesOf(target.bucket()).upload().tree(info);
                     json.add("parts", ranges(parts));
                     Streams.findLast(parts.stream())
-                            .flatMap(PartRoutes::sha256)
+                            .flatMap(FileJson::sha256)
                             .ifPresent(hash -> json.addProperty("lastSha256", hash));
-                    target.query()
-                            .text("details")
-                            .ifPresent(asked -> json.add("details", Json.array(parts, PartRoutes::json)));
+                    if (target.query().text("details").isPresent()) {
+                        json.asMap().putAll(FileJson.PARTS_OF_UPLOAD.tree(parts).asMap());
+                    }
                     exchange.answer(Reply.json(json));
                 }));
     }
@@ -128,12 +124,9 @@ record PartRoutes(KeplerCluster cluster) {
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         ListOptions options = OptionsParser.page(target.query());
         target.query().allowOnly("prefix", "after", "limit");
-        exchange.then(uploads(target).listPageAsync(options), page -> {
-            JsonObject json = new JsonObject();
-            json.add("uploads", Json.array(page.uploads(), upload -> json(exchange, upload)));
-            page.next().ifPresent(next -> json.addProperty("next", next));
-            exchange.answer(Reply.json(json));
-        });
+        exchange.answer(
+                uploads(target).listPageAsync(options),
+                exchange.filesOf(target.bucket()).uploads());
     }
 
     private PartUploads uploads(RequestTarget target) {
@@ -168,45 +161,5 @@ record PartRoutes(KeplerCluster cluster) {
             }
         }
         return ranges;
-    }
-
-    private static Optional<String> sha256(PartInfo part) {
-        return Optional.of(part.tag()).filter(tag -> tag.length() == SHA256_DIGITS);
-    }
-
-    static JsonObject json(PartInfo part) {
-        JsonObject json = new JsonObject();
-        json.addProperty(PART, part.number());
-        json.addProperty("sizeBytes", part.sizeBytes());
-        json.addProperty("tag", part.tag());
-        json.addProperty("modifiedAt", Json.time(part.modifiedAt()));
-        part.receipt().ifPresent(receipt -> {
-            sha256(part).ifPresent(hash -> json.addProperty("sha256", hash));
-            json.addProperty("fsyncedCopies", receipt.fsyncedCopies());
-            json.add("receipt", Json.receipt(receipt));
-        });
-        return json;
-    }
-
-    private static JsonObject json(Exchange exchange, PartUploadInfo upload) {
-        JsonObject json = new JsonObject();
-        json.addProperty(UPLOAD, upload.id());
-        json.addProperty("key", upload.key());
-        json.addProperty("state", upload.state().name().toLowerCase(Locale.ROOT));
-        upload.layout().ifPresent(layout -> {
-            json.addProperty("sizeBytes", layout.sizeBytes());
-            json.addProperty("partSizeBytes", layout.partSizeBytes());
-        });
-        json.addProperty("contentType", upload.contentType());
-        JsonObject metadata = new JsonObject();
-        upload.metadata().forEach(metadata::addProperty);
-        json.add("metadata", metadata);
-        Notes notes = new NoteRights(exchange.caller, exchange.target.bucket()).shown(upload.notes());
-        if (!notes.equals(Notes.NONE)) {
-            json.add("notes", NotesJson.of(notes));
-        }
-        json.addProperty("begunAt", Json.time(upload.begunAt()));
-        upload.expiresAt().ifPresent(end -> json.addProperty("expiresAt", Json.time(end)));
-        return json;
     }
 }

@@ -1,19 +1,13 @@
 package io.keplerfs.http;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
-import io.keplerfs.admin.RepairStatus;
-import io.keplerfs.values.Backlog;
-import io.keplerfs.values.JobProgress;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -39,7 +33,7 @@ final class RepairRoutes {
 
     void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        answer(exchange, repair.statusAsync());
+        exchange.answer(repair.statusAsync(), ClusterJson.REPAIR);
     }
 
     void start(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -77,64 +71,6 @@ final class RepairRoutes {
         Optional<String> name = query.text(NODE);
         CompletableFuture<List<NodeId>> nodes =
                 name.isEmpty() ? CompletableFuture.completedFuture(List.of()) : views.nodes(name.get());
-        answer(exchange, nodes.thenCompose(command));
-    }
-
-    private static void answer(Exchange exchange, CompletableFuture<RepairReport> report) {
-        exchange.then(report, done -> exchange.answer(Reply.json(json(done))));
-    }
-
-    private static JsonObject json(RepairReport report) {
-        JsonObject json = new JsonObject();
-        JsonArray nodes = new JsonArray();
-        report.nodes().forEach(node -> nodes.add(json(node)));
-        json.add("nodes", nodes);
-        JsonArray silent = new JsonArray();
-        report.silent().forEach(node -> silent.add(node.toString()));
-        json.add("silent", silent);
-        return json;
-    }
-
-    private static JsonObject json(RepairStatus status) {
-        JsonObject json = new JsonObject();
-        json.addProperty("node", status.node().toString());
-        json.addProperty("label", status.label());
-        json.addProperty("underReplicatedChunks", status.underReplicatedChunks());
-        json.addProperty("copiesLeft", status.copiesLeft());
-        json.addProperty("bytesLeft", status.bytesLeft());
-        json.addProperty("bandwidthBytesPerSecond", status.bandwidthBytesPerSecond());
-        json.addProperty("trashBytes", status.trashBytes());
-        json.addProperty("unreferencedBytes", status.unreferencedBytes());
-        JsonArray backlog = new JsonArray();
-        status.backlog().forEach(one -> backlog.add(json(one)));
-        json.add("backlog", backlog);
-        JsonArray works = new JsonArray();
-        status.jobs().forEach(job -> works.add(json(job)));
-        json.add("works", works);
-        return json;
-    }
-
-    private static JsonObject json(Backlog backlog) {
-        JsonObject json = new JsonObject();
-        json.addProperty("priority", backlog.priority().word());
-        json.addProperty("tasks", backlog.tasks());
-        json.addProperty("chunks", backlog.chunks());
-        json.addProperty("bytes", backlog.bytes());
-        return json;
-    }
-
-    private static JsonObject json(JobProgress job) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", job.job().word());
-        json.addProperty("state", job.state().name().toLowerCase(Locale.ROOT));
-        json.addProperty("done", job.done());
-        json.addProperty("total", job.total());
-        json.addProperty("doneBytes", job.doneBytes());
-        json.addProperty("totalBytes", job.totalBytes());
-        json.addProperty("bytesPerSecond", job.bytesPerSecond());
-        json.addProperty("found", job.found());
-        job.lastFinished().ifPresent(at -> json.addProperty("lastFinishedAt", Json.time(at)));
-        job.remaining().ifPresent(left -> json.addProperty("remainingSeconds", left.toSeconds()));
-        return json;
+        exchange.answer(nodes.thenCompose(command), ClusterJson.REPAIR);
     }
 }

@@ -10,6 +10,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Versions;
 import io.keplerfs.admin.Right;
+import io.keplerfs.json.Codec;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
@@ -37,9 +38,9 @@ record VersionRoutes(KeplerCluster cluster, Admission admission) {
         ListOptions page = OptionsParser.page(query);
         query.allowOnly("prefix", "delimiter", "after", "afterVersion", "limit");
         ListOptions options = query.text("delimiter").map(page::withDelimiter).orElse(page);
-        exchange.then(
+        exchange.answer(
                 versions(target).listPageAsync(options, id(query, "afterVersion")),
-                found -> exchange.answer(new FileJson(exchange.caller).versions(found)));
+                exchange.filesOf(target.bucket()).versions());
     }
 
     void delete(Exchange exchange, RequestTarget target, VersionId version) throws RefusedRequestException {
@@ -103,8 +104,7 @@ record VersionRoutes(KeplerCluster cluster, Admission admission) {
             rights.checkChange(present.notes(), notes);
             exchange.then(
                     versions(target).replaceNotesAsync(present, notes, overridesHold),
-                    file -> exchange.answer(
-                            withEtag(exchange, new FileJson(exchange.caller).file(HttpResponseStatus.OK, file), file)));
+                    file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
         });
     }
 
@@ -117,7 +117,8 @@ record VersionRoutes(KeplerCluster cluster, Admission admission) {
     }
 
     private static Reply reply(Exchange exchange, Optional<FileVersion> version) {
-        return version.map(new FileJson(exchange.caller)::version)
+        Codec<FileVersion> codec = exchange.filesOf(exchange.target.bucket()).version();
+        return version.map(found -> Exchange.json(HttpResponseStatus.OK, codec, found))
                 .orElseGet(() -> Reply.empty(HttpResponseStatus.NO_CONTENT));
     }
 

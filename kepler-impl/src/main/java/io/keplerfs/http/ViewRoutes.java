@@ -1,19 +1,16 @@
 package io.keplerfs.http;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -27,7 +24,7 @@ final class ViewRoutes {
 
     void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.then(views.statusAsync(), status -> exchange.answer(Reply.json(json(status))));
+        exchange.answer(views.statusAsync(), ClusterJson.VIEW);
     }
 
     void drain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -69,9 +66,7 @@ final class ViewRoutes {
 
     private <T> void change(
             Exchange exchange, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
-        exchange.then(
-                nodes.thenCompose(change).thenCompose(done -> views.statusAsync()),
-                status -> exchange.answer(Reply.json(json(status))));
+        exchange.answer(nodes.thenCompose(change).thenCompose(done -> views.statusAsync()), ClusterJson.VIEW);
     }
 
     private CompletableFuture<NodeId> node(String name) {
@@ -111,32 +106,5 @@ final class ViewRoutes {
                 .orElseThrow(() -> new NotFoundException("'" + RequestText.printable(name)
                         + "' is the label or id of " + found.size() + " members of view " + status.epoch()
                         + ". GET /v1/cluster/view lists all members"));
-    }
-
-    static JsonObject json(ViewStatus status) {
-        JsonObject json = new JsonObject();
-        json.addProperty("epoch", status.epoch());
-        json.addProperty("settled", status.settled());
-        json.addProperty("replicationFactor", status.replicationFactor());
-        json.addProperty("forcedEpoch", status.forcedEpoch());
-        json.addProperty("obstacle", status.obstacle());
-        JsonArray members = new JsonArray();
-        status.members().forEach(member -> members.add(json(member)));
-        json.add("members", members);
-        JsonArray departed = new JsonArray();
-        status.departed().forEach(id -> departed.add(id.toString()));
-        json.add("departed", departed);
-        return json;
-    }
-
-    private static JsonObject json(ViewStatus.Member member) {
-        JsonObject json = new JsonObject();
-        json.addProperty("id", member.id().toString());
-        json.addProperty("label", member.label());
-        json.addProperty("zone", member.zone());
-        json.addProperty("weight", member.weight());
-        json.addProperty("state", member.state().name().toLowerCase(Locale.ROOT));
-        json.addProperty("leftToHandOver", member.leftToHandOver());
-        return json;
     }
 }

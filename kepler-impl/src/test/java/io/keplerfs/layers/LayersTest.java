@@ -80,7 +80,8 @@ class LayersTest {
         layers.put("tcp", List.of("wire", "lobby", "tls"));
         layers.put("disk", List.of("wire"));
         layers.put("memory", List.of("wire"));
-        layers.put("access", List.of("loop", "wire"));
+        layers.put("json", List.of("wire"));
+        layers.put("access", List.of("loop", "wire", "json"));
         layers.put("register", pure);
         layers.put("monitor", with(pure, "register"));
         layers.put("view", with(pure, "register", "monitor"));
@@ -88,9 +89,9 @@ class LayersTest {
         layers.put("repair", with(pure, "register", "view", "replication", "monitor"));
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
         layers.put("web", List.of("wire", "monitor"));
-        layers.put("http", List.of("web", "access", "wire", "monitor"));
+        layers.put("http", List.of("web", "access", "json", "wire", "monitor"));
         layers.put("s3", List.of("web", "access", "policy", "wire"));
-        layers.put("client", List.of("access", "wire", "listen", "tls"));
+        layers.put("client", List.of("access", "json", "wire", "listen", "tls"));
         layers.put("spring", List.of("node", "micrometer", "wire"));
         return layers;
     }

@@ -1,4 +1,4 @@
-package io.keplerfs.http;
+package io.keplerfs.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,7 @@ import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class JsonTest {
+class JsonTimeTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -16,6 +16,6 @@ class JsonTest {
                 "+10000-01-01T10:20:30.405Z"
             })
     void aTimeHasThreeDecimals(String time) {
-        assertThat(Json.time(Instant.parse(time))).isEqualTo(time);
+        assertThat(JsonTime.format(Instant.parse(time))).isEqualTo(time);
     }
 }

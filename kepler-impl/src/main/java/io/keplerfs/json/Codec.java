@@ -1,0 +1,129 @@
+package io.keplerfs.json;
+
+import com.google.common.collect.Maps;
+import com.google.common.io.CharStreams;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonWriter;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Writes and reads the JSON of one type. Writing builds no tree, because a page has a thousand files. Immutable. */
+public final class Codec<T> {
+    static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
+    static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
+    static final Codec<Integer> INT =
+            new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsInt);
+    static final Codec<Long> LONG = new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsLong);
+    static final Codec<Double> DOUBLE =
+            new Codec<>((out, number) -> out.jsonValue(number.toString()), JsonElement::getAsDouble);
+    static final Codec<Map<String, String>> PAIRS = new Codec<>(Codec::writePairs, Codec::readPairs);
+    static final Codec<Instant> TIME = TEXT.map(JsonTime::format, Instant::parse);
+    static final Codec<NodeId> NODE_ID = TEXT.map(NodeId::toString, NodeId::parse);
+    static final Codec<VersionId> VERSION_ID = TEXT.map(VersionId::toString, VersionId::parse);
+
+    private final Writer<T> writer;
+    private final Function<JsonElement, T> reader;
+
+    private interface Writer<T> {
+        void write(JsonWriter out, T value) throws IOException;
+    }
+
+    private Codec(Writer<T> writer, Function<JsonElement, T> reader) {
+        this.writer = writer;
+        this.reader = reader;
+    }
+
+    /** An object. Its shape names each field once, and builds the value from what {@link Fields} returns. */
+    static <T> Codec<T> object(Function<Fields<T>, T> shape) {
+        return new Codec<>(
+                (out, value) -> {
+                    T unusedCopy = shape.apply(new Fields.Writing<>(out.beginObject(), value));
+                    out.endObject();
+                },
+                json -> shape.apply(new Fields.Reading<>(json.getAsJsonObject())));
+    }
+
+    /** An object that is converted as a tree, such as one that requests also carry, and whose reader is strict. */
+    public static <T> Codec<T> ofTree(Function<T, JsonObject> writer, Function<JsonObject, T> reader) {
+        return new Codec<>(
+                (out, value) -> out.jsonValue(writer.apply(value).toString()),
+                json -> reader.apply(json.getAsJsonObject()));
+    }
+
+    /** A constant as a word such as {@code anti-entropy}. */
+    static <E extends Enum<E>> Codec<E> word(Class<E> type) {
+        return TEXT.map(
+                constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                word -> Enum.valueOf(type, word.toUpperCase(Locale.ROOT).replace('-', '_')));
+    }
+
+    /** Another type that has the JSON of this one. */
+    <U> Codec<U> map(Function<U, T> toThis, Function<T, U> fromThis) {
+        return new Codec<>((out, value) -> writer.write(out, toThis.apply(value)), reader.andThen(fromThis));
+    }
+
+    Codec<List<T>> list() {
+        return new Codec<>(
+                (out, values) -> {
+                    out.beginArray();
+                    for (T value : values) {
+                        writer.write(out, value);
+                    }
+                    out.endArray();
+                },
+                json -> json.getAsJsonArray().asList().stream().map(reader).toList());
+    }
+
+    /** An object whose only field is a list of these values. */
+    public Codec<List<T>> listIn(String name) {
+        return object(json -> json.field(name, Function.identity(), list()));
+    }
+
+    /** Returns the JSON as one line, with its line feed. */
+    public String write(T value) {
+        StringBuilder text = new StringBuilder(512);
+        write(new JsonWriter(CharStreams.asWriter(text)), null, value);
+        return text.append('\n').toString();
+    }
+
+    /** Returns the JSON of an object, for a caller that adds fields. */
+    public JsonObject tree(T value) {
+        return JsonParser.parseString(write(value)).getAsJsonObject();
+    }
+
+    /** Ignores unknown fields, so that gateways can be newer. Throws a RuntimeException for a missing or malformed one. */
+    public T read(JsonElement json) {
+        return reader.apply(json);
+    }
+
+    /** @param name of the field, or null for a value that stands alone */
+    void write(JsonWriter out, @Nullable String name, T value) {
+        try {
+            writer.write(name == null ? out : out.name(name), value);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("text in memory cannot fail to be written", impossible);
+        }
+    }
+
+    private static void writePairs(JsonWriter out, Map<String, String> pairs) throws IOException {
+        out.beginObject();
+        for (Map.Entry<String, String> pair : pairs.entrySet()) {
+            out.name(pair.getKey()).value(pair.getValue());
+        }
+        out.endObject();
+    }
+
+    private static Map<String, String> readPairs(JsonElement json) {
+        return Map.copyOf(Maps.transformValues(json.getAsJsonObject().asMap(), JsonElement::getAsString));
+    }
+}
