@@ -32,6 +32,8 @@ import io.keplerfs.Versions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.FakeRepair;
+import io.keplerfs.admin.FakeViews;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.MemberState;

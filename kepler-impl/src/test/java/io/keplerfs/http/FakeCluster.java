@@ -19,6 +19,8 @@ import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.FakeRepair;
+import io.keplerfs.admin.FakeViews;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.MemberState;

@@ -15,6 +15,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.FakeViews;
 import io.keplerfs.http.GatewayFixture.Answer;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.VersionId;
@@ -74,7 +75,7 @@ class GatewayRoutesTest {
                         .status())
                 .isEqualTo(400);
 
-        assertThat(http.cluster.views.changes()).containsExactly("drain " + FakeViews.TWO);
+        assertThat(http.cluster.views.asked()).containsExactly("drain " + FakeViews.TWO);
     }
 
     @Test
@@ -83,10 +84,10 @@ class GatewayRoutesTest {
         assertThat(http.send(http.to(force).removeHeader("Authorization").post(RequestBody.EMPTY))
                         .status())
                 .isEqualTo(401);
-        assertThat(http.cluster.views.changes()).isEmpty();
+        assertThat(http.cluster.views.asked()).isEmpty();
 
         assertThat(http.send(http.to(force).post(RequestBody.EMPTY)).status()).isEqualTo(200);
-        assertThat(http.cluster.views.changes()).containsExactly("force " + List.of(FakeViews.ONE));
+        assertThat(http.cluster.views.asked()).containsExactly("force " + List.of(FakeViews.ONE));
     }
 
     @Test
@@ -105,7 +106,7 @@ class GatewayRoutesTest {
         assertThat(post("/v1/repair/scrub/start").status()).isEqualTo(200);
         assertThat(post("/v1/repair/anti-entropy/resume").status()).isEqualTo(200);
         assertThat(post("/v1/repair/throttle?bytesPerSecond=7000000").status()).isEqualTo(200);
-        assertThat(http.cluster.repair.commands())
+        assertThat(http.cluster.repair.orders())
                 .containsExactly(
                         "pause queue " + List.of(FakeViews.ONE),
                         "start scrub []",
@@ -122,7 +123,7 @@ class GatewayRoutesTest {
         assertThat(post("/v1/repair/throttle").detail()).contains("bytesPerSecond=");
         assertThat(post("/v1/repair/throttle?bytesPerSecond=fast").detail()).contains("'fast'");
         assertThat(http.get("/v1/repair/queue/pause").status()).isEqualTo(405);
-        assertThat(http.cluster.repair.commands()).isEmpty();
+        assertThat(http.cluster.repair.orders()).isEmpty();
     }
 
     private Answer post(String path) throws IOException {

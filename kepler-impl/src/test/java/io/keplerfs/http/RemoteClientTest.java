@@ -24,6 +24,8 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.FakeRepair;
+import io.keplerfs.admin.FakeViews;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.values.NodeId;
@@ -135,7 +137,7 @@ class RemoteClientTest {
         admin.views().evict(FakeViews.TWO);
         admin.views().force(List.of(FakeViews.ONE, FakeViews.TWO));
 
-        assertThat(fixture.cluster.views.changes())
+        assertThat(fixture.cluster.views.asked())
                 .containsExactly(
                         "drain " + FakeViews.ONE,
                         "cancel " + FakeViews.GONE,
@@ -154,7 +156,7 @@ class RemoteClientTest {
         admin.repair().resume(RepairJob.QUEUE);
         admin.repair().throttle(1_000_000, FakeViews.TWO);
 
-        assertThat(fixture.cluster.repair.commands())
+        assertThat(fixture.cluster.repair.orders())
                 .containsExactly(
                         "start scrub []",
                         "pause queue " + List.of(FakeViews.ONE, FakeViews.TWO),

@@ -1,9 +1,6 @@
-package io.keplerfs.cli;
+package io.keplerfs.admin;
 
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.admin.ClusterRepair;
-import io.keplerfs.admin.RepairReport;
-import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
@@ -12,6 +9,7 @@ import io.keplerfs.values.RepairJob;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -19,7 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public class FakeRepair implements ClusterRepair {
     public static final RepairReport REPORT = new RepairReport(
             List.of(new RepairStatus(
-                    FakeCluster.id(1),
+                    new NodeId(new UUID(1, 1)),
                     "node-1",
                     List.of(
                             new JobProgress(
@@ -31,7 +29,7 @@ public class FakeRepair implements ClusterRepair {
                                     40_000,
                                     1_000,
                                     30,
-                                    Optional.of(Instant.EPOCH)),
+                                    Optional.of(Instant.parse("2026-03-04T05:06:07.089Z"))),
                             new JobProgress(
                                     RepairJob.SCRUB, JobProgress.State.PAUSED, 0, 0, 0, 0, 0, 0, Optional.empty())),
                     List.of(
@@ -42,7 +40,7 @@ public class FakeRepair implements ClusterRepair {
                     50_000_000,
                     111,
                     222)),
-            List.of(FakeCluster.id(2)));
+            List.of(FakeViews.TWO));
 
     private final List<String> orders = new CopyOnWriteArrayList<>();
 

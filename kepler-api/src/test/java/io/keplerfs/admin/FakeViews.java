@@ -1,23 +1,22 @@
-package io.keplerfs.http;
+package io.keplerfs.admin;
 
-import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Shows a view of two members, one of them draining, and records the changes that it gets. */
-final class FakeViews implements ClusterViews {
-    static final NodeId ONE = new NodeId(new UUID(0, 1));
-    static final NodeId TWO = new NodeId(new UUID(0, 2));
-    static final NodeId GONE = new NodeId(new UUID(0, 3));
+/** Shows a view of two members, one of which is draining, and records all calls. */
+public class FakeViews implements ClusterViews {
+    public static final NodeId ONE = new NodeId(new UUID(0, 1));
+    public static final NodeId TWO = new NodeId(new UUID(2, 2));
+    public static final NodeId GONE = new NodeId(new UUID(0, 3));
 
-    private final List<String> changes = new ArrayList<>();
+    private final List<String> asked = new ArrayList<>();
+    public String obstacle = "no answer from node-b";
 
-    List<String> changes() {
-        return changes;
+    public List<String> asked() {
+        return asked;
     }
 
     @Override
@@ -31,31 +30,31 @@ final class FakeViews implements ClusterViews {
                         new ViewStatus.Member(ONE, "node-a", "", 1, ViewStatus.State.ACTIVE, -1),
                         new ViewStatus.Member(TWO, "node-b", "east", 2, ViewStatus.State.DRAINING, 12)),
                 List.of(GONE),
-                "no answer from node-b"));
+                obstacle));
     }
 
     @Override
     public CompletableFuture<Void> drainAsync(NodeId node) {
-        return record("drain " + node);
+        return note("drain " + node);
     }
 
     @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
-        return record("cancel " + node);
+        return note("cancel " + node);
     }
 
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
-        return record("evict " + node);
+        return note("evict " + node);
     }
 
     @Override
     public CompletableFuture<Void> forceAsync(List<NodeId> survivors) {
-        return record("force " + survivors);
+        return note("force " + survivors);
     }
 
-    private CompletableFuture<Void> record(String change) {
-        changes.add(change);
+    private CompletableFuture<Void> note(String what) {
+        asked.add(what);
         return CompletableFuture.completedFuture(null);
     }
 }
