@@ -16,7 +16,6 @@ import io.keplerfs.view.Views;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,33 +23,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Changes also go to the store and to the listeners. From the store a restarted node finds the others even without its seeds.
  */
-final class Members implements Membership.Host {
-    private final Loop loop;
+final class Members {
     private final Store store;
-    private final DiskWatch disk;
     private final Views views;
     private final Listeners listeners;
-    private final Supplier<ClusterFounding> founding;
-    private final Supplier<ClusterMerge> merge;
     private final Map<NodeId, MemberInfo> known = new ConcurrentHashMap<>();
     /** Nodes of other clusters, which are asked for their view. */
     private final Map<NodeId, MemberInfo> strangers = new ConcurrentHashMap<>();
 
-    Members(
-            Loop loop,
-            Store store,
-            DiskWatch disk,
-            Views views,
-            Listeners listeners,
-            Supplier<ClusterFounding> founding,
-            Supplier<ClusterMerge> merge) {
-        this.loop = loop;
+    Members(Store store, Views views, Listeners listeners) {
         this.store = store;
-        this.disk = disk;
         this.views = views;
         this.listeners = listeners;
-        this.founding = founding;
-        this.merge = merge;
     }
 
     /** Finds a member in the membership, or else in the view, where its address may be older. */
@@ -69,22 +53,11 @@ final class Members implements Membership.Host {
                 member.id(), member.label(), member.zone(), member.weight(), member.address(), 0, MemberState.SUSPECT);
     }
 
-    @Override
-    public ClusterCard card() {
-        return founding.get().card();
-    }
-
-    @Override
-    public boolean silent() {
-        return disk.isDown();
-    }
-
     /**
      * Records a change of a member. The eviction of a dead member does not begin here: {@link io.keplerfs.view.ViewProposer}
      * polls the list of members twice a second and proposes a view without those that have been dead for long.
      */
-    @Override
-    public void memberChanged(MemberState before, MemberInfo now) {
+    private void changed(MemberInfo now) {
         MemberInfo earlier = known.put(now.id(), now);
         strangers.remove(now.id());
         store.write(tables -> {
@@ -116,12 +89,31 @@ final class Members implements Membership.Host {
         }
     }
 
-    @Override
-    public void clusterMet(MemberInfo other, ClusterCard card) {
-        strangers.put(other.id(), other);
-        loop.execute(() -> {
-            founding.get().met(other, card);
-            merge.get().met(other, founding.get().card(), card);
-        });
+    /** Answers the membership, and passes on what it reports. */
+    record Host(Loop loop, DiskWatch disk, Members members, ClusterFounding founding, ClusterMerge merge)
+            implements Membership.Host {
+        @Override
+        public ClusterCard card() {
+            return founding.card();
+        }
+
+        @Override
+        public boolean silent() {
+            return disk.isDown();
+        }
+
+        @Override
+        public void memberChanged(MemberState before, MemberInfo now) {
+            members.changed(now);
+        }
+
+        @Override
+        public void clusterMet(MemberInfo other, ClusterCard card) {
+            members.strangers.put(other.id(), other);
+            loop.execute(() -> {
+                founding.met(other, card);
+                merge.met(other, founding.card(), card);
+            });
+        }
     }
 }

@@ -30,6 +30,7 @@ import io.keplerfs.repair.ReplicationQueueControl;
 import io.keplerfs.repair.RetentionTimes;
 import io.keplerfs.repair.Scrub;
 import io.keplerfs.repair.TombstoneSweep;
+import io.keplerfs.repair.UploadNeedCheck;
 import io.keplerfs.replication.Bandwidth;
 import io.keplerfs.replication.ChunkHandoff;
 import io.keplerfs.replication.ChunkServer;
@@ -41,6 +42,7 @@ import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.Measure;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ClusterFounding;
 import io.keplerfs.view.ClusterMerge;
 import io.keplerfs.view.Ownership;
@@ -52,9 +54,11 @@ import io.keplerfs.view.ViewProposer;
 import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * Builds all parts of a node and connects them, except threads, sockets, disk and clocks.
@@ -64,21 +68,27 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class NodeParts {
     private final Environment environment;
     private final Policy policy;
+    private final Loop loop;
+    private final Store store;
+    private final DiskWatch disk;
     private final NodeRpc rpc;
-    private final LateBound<ClusterFounding> founding = new LateBound<>();
-    private final LateBound<ClusterMerge> merge = new LateBound<>();
     private final Views views;
     private final Members members;
     private final ReplicationQueue queue;
-    private final HealthService health;
-    private final RepairControlServer repairServer;
-    private final EmbeddedCluster cluster;
-    private final ViewProposer proposer;
+    private final Registers registers;
     private final TombstoneSweep tombstoneSweep;
+    private final ViewProposer proposer;
+    private final ViewAdmin viewAdmin;
     private final CopyReporter copyReporter;
+    private final HealthService health;
+    private final EmbeddedCluster cluster;
+    private final Repair repair;
 
-    /** Starts the parts that work by themselves, in this order, on the loop. */
-    private final List<Runnable> starts;
+    /** Empty until the start, because the founding needs the ports of this node. */
+    private volatile Optional<ClusterFounding> founding = Optional.empty();
+
+    /** @param jobs starts the jobs that work by themselves, in this order, on the loop */
+    private record Repair(OwnershipChange ownershipChange, RepairControlServer server, List<Runnable> jobs) {}
 
     /**
      * What a node gets from the machine, or from the simulator.
@@ -128,93 +138,120 @@ public final class NodeParts {
     public NodeParts(Environment environment, Policy policy) {
         this.environment = environment;
         this.policy = policy;
-        Loop loop = environment.loop();
-        Store store = environment.store();
-        Membership membership = environment.membership();
-        Listeners listeners = environment.listeners();
-        RetentionTimes retention = policy.retention();
-        // The RPC needs the addresses of the members, and the members need views, which need the RPC.
-        LateBound<Members> addresses = new LateBound<>();
-        DiskWatch disk = new DiskWatch(loop, store);
-        rpc = new NodeRpc(
-                store.nodeId(),
-                loop,
-                disk,
-                environment.transport(),
-                id -> addresses.get().find(id));
+        loop = environment.loop();
+        store = environment.store();
+        disk = new DiskWatch(loop, store);
+        rpc = new NodeRpc(store.nodeId(), loop, disk, environment.transport(), this::findMember);
         views = new Views(loop, rpc, store);
-        members = new Members(loop, store, disk, views, listeners, founding, merge);
-        addresses.set(members);
+        members = new Members(store, views, environment.listeners());
         views.load();
-        queue = new ReplicationQueue(
-                loop,
-                rpc,
-                store,
-                () -> views.ownership().map(Ownership::allMembers).orElse(Set.of()));
-        ReplacedVersionCleanup replacedVersions = new ReplacedVersionCleanup(rpc, views, queue);
-        new AcceptorServer(rpc, store, views, replacedVersions).start();
-        Registers registers = new Registers(loop, rpc, environment.clock(), views);
-        TombstoneRemovalRpc tombstones = new TombstoneRemovalRpc(
-                loop, rpc, store, views, views, environment.limits().cursorLife());
+        queue = new ReplicationQueue(loop, rpc, store, this::allMembers);
+
+        registers = buildRegisters();
+        tombstoneSweep = buildTombstoneSweep();
+        proposer = new ViewProposer(loop, rpc, views, registers, environment.membership()::members, policy.views());
+        viewAdmin = new ViewAdmin(loop, rpc, views, proposer, environment.membership()::members, policy.views());
+
+        RepairContext replication = buildReplication();
+        AntiEntropy antiEntropy = new AntiEntropy(replication, registers);
+        RedundancyCheck redundancy = new RedundancyCheck(replication, antiEntropy);
+        copyReporter = new CopyReporter(replication, antiEntropy);
+        health = buildHealth(redundancy);
+        cluster = buildFiles(replication, buildAdmin(replication, antiEntropy, redundancy));
+        repair = buildRepair(replication, antiEntropy);
+        tellViewChanges();
+    }
+
+    /** The RPC needs the addresses of the members, and the members need views, which need the RPC. So it asks here. */
+    private Optional<MemberInfo> findMember(NodeId id) {
+        return members.find(id);
+    }
+
+    private Set<NodeId> allMembers() {
+        return views.ownership().map(Ownership::allMembers).orElse(Set.of());
+    }
+
+    private Registers buildRegisters() {
+        new AcceptorServer(rpc, store, views, new ReplacedVersionCleanup(rpc, views, queue)).start();
+        return new Registers(loop, rpc, environment.clock(), views);
+    }
+
+    private TombstoneSweep buildTombstoneSweep() {
+        Duration cursorLife = environment.limits().cursorLife();
+        TombstoneRemovalRpc tombstones = new TombstoneRemovalRpc(loop, rpc, store, views, views, cursorLife);
         tombstones.start();
-        tombstoneSweep = new TombstoneSweep(loop, store, views, tombstones);
-        RegisterTransfer registerTransfer = new RegisterTransfer(loop, rpc, store, views);
-        proposer = new ViewProposer(loop, rpc, views, registers, membership::members, policy.views());
-        merge.set(new ClusterMerge(loop, views, proposer));
+        return new TombstoneSweep(loop, store, views, tombstones);
+    }
+
+    private RepairContext buildReplication() {
         Bandwidth bandwidth = new Bandwidth(loop, policy.rebalanceBytesPerSecond());
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
-        RepairContext repair = new RepairContext(
-                loop,
-                rpc,
-                store,
-                views,
-                handoff,
-                queue,
-                bandwidth,
-                retention,
-                () -> cluster().uploadNeedCheck());
+        // Repair asks the files which uploads they need, and the files are built on top of it.
+        Supplier<UploadNeedCheck> needCheck = () -> cluster.uploadNeedCheck();
+        return new RepairContext(loop, rpc, store, views, handoff, queue, bandwidth, policy.retention(), needCheck);
+    }
 
-        AntiEntropy antiEntropy = new AntiEntropy(repair, registers);
-        Handover handover = new Handover(repair, antiEntropy);
-        RedundancyCheck redundancy = new RedundancyCheck(repair, antiEntropy);
-        copyReporter = new CopyReporter(repair, antiEntropy);
-        ViewAdmin viewAdmin = new ViewAdmin(loop, rpc, views, proposer, membership::members, policy.views());
-        Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
+    private HealthService buildHealth(RedundancyCheck redundancy) {
         new DiskUsageRpc(rpc).serve(store);
-        ClusterContact contact = new ClusterContact(rpc, membership, members, founding::find);
-        health = new HealthService(rpc, store, disk, environment.clock(), views, redundancy, contact);
-        StatusService status = new StatusService(rpc, views, membership, members, queue, listeners, health);
+        ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding);
+        return new HealthService(rpc, store, disk, environment.clock(), views, redundancy, contact);
+    }
+
+    private EmbeddedCluster.Admin buildAdmin(
+            RepairContext replication, AntiEntropy antiEntropy, RedundancyCheck redundancy) {
+        return new EmbeddedCluster.Admin(
+                new ChunkExplainer(replication, antiEntropy),
+                new StatusService(
+                        rpc, views, environment.membership(), members, queue, environment.listeners(), health),
+                new NodeViews(rpc, views, viewAdmin, redundancy),
+                new RepairControlClient(
+                        replication,
+                        id -> members.find(id).map(MemberInfo::label).orElse("")),
+                environment.links());
+    }
+
+    private EmbeddedCluster buildFiles(RepairContext replication, EmbeddedCluster.Admin admin) {
+        ChunkWriter writer = new ChunkWriter(loop, rpc, replication.bandwidth());
         NodeContext node = new NodeContext(
                 loop,
                 rpc,
                 store,
                 views,
                 registers,
-                new ChunkWriter(loop, rpc, bandwidth),
-                handoff,
+                writer,
+                replication.handoff(),
                 queue,
                 environment.workers(),
                 environment.limits());
+        EmbeddedCluster files =
+                new EmbeddedCluster(node, environment.clock(), admin, environment.calls(), environment.callbacks());
+        new ChunkServer(rpc, store, files.uploadRetention()).start();
+        return files;
+    }
 
-        cluster = new EmbeddedCluster(
-                node,
-                environment.clock(),
-                new EmbeddedCluster.Admin(
-                        new ChunkExplainer(repair, antiEntropy),
-                        status,
-                        new NodeViews(rpc, views, viewAdmin, redundancy),
-                        new RepairControlClient(
-                                repair,
-                                id -> members.find(id).map(MemberInfo::label).orElse("")),
-                        environment.links()),
-                environment.calls(),
-                environment.callbacks());
-        new ChunkServer(rpc, store, cluster.uploadRetention());
-        GarbageCollector collector = new GarbageCollector(repair, antiEntropy, handover);
+    private Repair buildRepair(RepairContext context, AntiEntropy antiEntropy) {
+        Handover handover = new Handover(context, antiEntropy);
+        Drain drain = new Drain(context, antiEntropy, handover, viewAdmin);
+        RegisterTransfer transfer = new RegisterTransfer(loop, rpc, store, views);
+        GarbageCollector collector = new GarbageCollector(context, antiEntropy, handover);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
-        ManifestAudit audit = new ManifestAudit(repair, cluster.versionChunks());
-        Scrub scrub = new Scrub(repair);
-        repairServer = new RepairControlServer(repair, List.of(queueJob, audit, scrub, antiEntropy), listeners::tell);
+        ManifestAudit audit = new ManifestAudit(context, cluster.versionChunks());
+        Scrub scrub = new Scrub(context);
+        RepairControlServer server = new RepairControlServer(
+                context, List.of(queueJob, audit, scrub, antiEntropy), environment.listeners()::tell);
+        List<Runnable> jobs = List.of(
+                queueJob::start,
+                server::start,
+                tombstoneSweep::start,
+                collector::start,
+                audit::start,
+                scrub::start,
+                antiEntropy::start,
+                new DamagedRegisters(loop, store, registers)::start);
+        return new Repair(new OwnershipChange(views, transfer, antiEntropy, handover, drain), server, jobs);
+    }
+
+    private void tellViewChanges() {
         AtomicReference<KeplerEvent> told = new AtomicReference<>();
         views.onChange(ownership -> {
             KeplerEvent event = new KeplerEvent.ViewChanged(
@@ -223,25 +260,9 @@ public final class NodeParts {
                     ownership.newest().owners());
             // Ownership also changes when a new owner has read its registers, which is no event.
             if (!event.equals(told.getAndSet(event))) {
-                listeners.tell(event);
+                environment.listeners().tell(event);
             }
         });
-        starts = List.of(
-                disk::start,
-                views::start,
-                new OwnershipChange(views, registerTransfer, antiEntropy, handover, drain)::start,
-                proposer::start,
-                viewAdmin::rejoin,
-                queue::start,
-                queueJob::start,
-                repairServer::start,
-                tombstoneSweep::start,
-                collector::start,
-                audit::start,
-                scrub::start,
-                antiEntropy::start,
-                new DamagedRegisters(loop, store, registers)::start,
-                cluster::start);
     }
 
     /** Chooses an incarnation above that of every earlier run. It is durable after the transaction. */
@@ -256,23 +277,28 @@ public final class NodeParts {
 
     /** @param seeds the seeds as messages name them. Empty if this node needs none */
     void start(MemberInfo self, int replication, List<String> seeds, Membership.Local local) {
-        founding.set(new ClusterFounding(
-                environment.loop(),
-                environment.store(),
-                views,
-                ViewMember.of(self),
-                replication,
-                new ClusterFounding.Rules(
-                        seeds,
-                        environment.membership()::seeds,
-                        policy.expectedNodes(),
-                        policy.foundAfter(),
-                        local.keys().weakness()),
-                environment.membership()::cardChanged));
-        environment.membership().start(local, members);
-        environment.loop().execute(() -> {
-            founding.get().start();
-            starts.forEach(Runnable::run);
+        Membership membership = environment.membership();
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(
+                seeds,
+                membership::seeds,
+                policy.expectedNodes(),
+                policy.foundAfter(),
+                local.keys().weakness());
+        ClusterFounding founder = new ClusterFounding(
+                loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged);
+        founding = Optional.of(founder);
+        membership.start(
+                local, new Members.Host(loop, disk, members, founder, new ClusterMerge(loop, views, proposer)));
+        loop.execute(() -> {
+            founder.start();
+            disk.start();
+            views.start();
+            repair.ownershipChange().start();
+            proposer.start();
+            viewAdmin.rejoin();
+            queue.start();
+            repair.jobs().forEach(Runnable::run);
+            cluster.start();
         });
     }
 
@@ -298,7 +324,7 @@ public final class NodeParts {
 
     /** Metrics of repair. Thread-safe. */
     List<Measure> repairMeasures() {
-        return repairServer.measures();
+        return repair.server().measures();
     }
 
     /** Call once, before any message can arrive. Simulated nodes have no monitor. */

@@ -34,6 +34,7 @@ import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.view.ViewPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
@@ -55,6 +57,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,11 +100,14 @@ final class NodeStartup {
     private final CallTimes callTimes;
     private final Optional<SeedProvider> seedProvider;
     private final CloseStack closeStack = new CloseStack();
-    private final LateBound<NodeParts> built = new LateBound<>();
     private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
     private final SecureRandom random = new SecureRandom();
     private final ClusterTime time = new ClusterTime(System::nanoTime, System.currentTimeMillis());
     private Supplier<List<Measure>> gatewayMeasures = List::of;
+    private volatile @Nullable NodeParts built;
+
+    /** What is open before the parts are built. */
+    private record Opened(NodeParts.Environment environment, ClusterSecrets secrets, NodeAccess access) {}
 
     NodeStartup(KeplerOptions options) {
         this(options, RetentionTimes.of(options.collectAfter(), options.trashRetention()));
@@ -140,14 +146,48 @@ final class NodeStartup {
         }
     }
 
-    /** The parts of the started node, for measurements. */
+    /** The parts of the node, for measurements and for {@link NodeAccess}, which exists before them. */
     NodeParts parts() {
-        return built.get();
+        return Objects.requireNonNull(built, "a part of the node is used before it was built");
     }
 
     private KeplerNode build() throws IOException {
         String host = AdvertisedHost.of(options.advertiseHost());
-        // Parts close in the opposite order. See ApplicationCalls for the reasons of this order.
+        Opened opened = open();
+        Store store = opened.environment().store();
+        Membership membership = opened.environment().membership();
+        ClusterSecrets secrets = opened.secrets();
+        NodeAccess access = opened.access();
+
+        NodeParts parts = buildParts(opened.environment());
+        ClusterMonitor monitor = parts.startMonitor(options.label());
+        boolean isMember = parts.views().ownership().isPresent();
+        checkStrength(secrets.ring(), isMember);
+        int transferPort = startTransport(parts, secrets.ring());
+        int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
+        closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
+        closeStack.add(() -> opened.environment().calls().drain(DRAIN_TIMEOUT));
+
+        Backups backups = new Backups(store);
+        GatewayOptions gateway = new GatewayOptions(
+                version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
+        Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
+        NodeAddress address = new NodeAddress(host, ports.http(), gossipPort, transferPort);
+        joinCluster(opened, address);
+
+        NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
+        RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
+        KeplerNode node = new EmbeddedNode(
+                store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
+        node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
+        if (ports.s3() != 0) {
+            access.keepKeysFresh();
+        }
+        return node;
+    }
+
+    /** Parts close in the opposite order. See {@link ApplicationCalls} for the reasons of this order. */
+    private Opened open() throws IOException {
         NodeContext.Workers workers = workers();
         CallbackExecutor callbacks = closeStack.add(
                 new CallbackExecutor(threads.of("callback"), options.callbackExecutor(), WORKERS_TIMEOUT));
@@ -157,7 +197,6 @@ final class NodeStartup {
         closeStack.add(() -> close(store));
         ThreadLoop loop = closeStack.add(new ThreadLoop(threads.of("loop"), time, random));
         HybridClock clock = openClock(loop, store);
-        Backups backups = new Backups(store);
         Listeners listeners = closeStack.add(new Listeners(threads.of("events"), flight::tell));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
@@ -172,73 +211,48 @@ final class NodeStartup {
                 store, options.clusterSecrets(), options.httpAccess().auth().equals(Optional.of(HttpAccess.Auth.OPEN)));
         warnIfInsecure(secrets);
 
-        NodeAccess access = new NodeAccess(options, secrets.ring(), loop, built);
-        NodeParts parts = new NodeParts(
-                new NodeParts.Environment(
-                        loop,
-                        store,
-                        clock,
-                        transport,
-                        membership,
-                        listeners,
-                        workers,
-                        limits(),
-                        calls,
-                        access,
-                        callbacks),
-                new NodeParts.Policy(
-                        new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners()),
-                        options.rebalanceBytesPerSecond(),
-                        retention,
-                        options.expectedNodes(),
-                        options.foundAfter()));
+        NodeAccess access = new NodeAccess(options, secrets.ring(), loop, this::parts);
+        NodeParts.Environment environment = new NodeParts.Environment(
+                loop, store, clock, transport, membership, listeners, workers, limits(), calls, access, callbacks);
+        return new Opened(environment, secrets, access);
+    }
 
-        built.set(parts);
+    private NodeParts buildParts(NodeParts.Environment environment) {
+        ViewPolicy views = new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners());
+        NodeParts.Policy policy = new NodeParts.Policy(
+                views, options.rebalanceBytesPerSecond(), retention, options.expectedNodes(), options.foundAfter());
+        NodeParts parts = new NodeParts(environment, policy);
+        built = parts;
         parts.queue().watch(flight::beginRepair);
-        ClusterMonitor monitor = parts.startMonitor(options.label());
-        boolean isMember = parts.views().ownership().isPresent();
-        checkStrength(secrets.ring(), isMember);
-        int transferPort = transport.start(
-                new Transport.Local(
-                        store.nodeId(),
-                        options.bindHost(),
-                        options.transferPort(),
-                        secrets.ring(),
-                        threads.of("transfer")),
-                parts.handler());
-        int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
-        closeStack.add(() -> membership.leave(LEAVE_TIMEOUT));
-        closeStack.add(() -> calls.drain(DRAIN_TIMEOUT));
+        return parts;
+    }
 
-        GatewayOptions gateway = new GatewayOptions(
-                version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
-        Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
-        NodeAddress address = new NodeAddress(host, ports.http(), gossipPort, transferPort);
-        MemberInfo self = self(store, address);
+    /** Returns the port. */
+    private int startTransport(NodeParts parts, Keyring secrets) throws IOException {
+        NodeId id = parts.environment().store().nodeId();
+        Transport.Local local =
+                new Transport.Local(id, options.bindHost(), options.transferPort(), secrets, threads.of("transfer"));
+        return parts.environment().transport().start(local, parts.handler());
+    }
+
+    private void joinCluster(Opened opened, NodeAddress address) {
+        NodeParts.Environment environment = opened.environment();
+        MemberInfo self = self(environment.store(), address);
         // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
         List<String> seeds = seedProvider.isPresent() ? List.of("the seed provider") : options.seeds();
-        parts.start(self, options.replicationFactor(), seeds, local(store, self, secrets));
-        secrets.onChange(ring -> {
-            access.use(ring);
-            transport.use(ring);
-            membership.use(ring);
+        parts().start(self, options.replicationFactor(), seeds, local(environment.store(), self, opened.secrets()));
+        opened.secrets().onChange(ring -> {
+            opened.access().use(ring);
+            environment.transport().use(ring);
+            environment.membership().use(ring);
         });
         log.info(
                 "node {} ({}) listens: http {}, gossip {}, transfer {}",
                 options.label(),
-                store.nodeId(),
-                ports.http(),
-                gossipPort,
-                transferPort);
-        NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
-        RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
-        KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
-        node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
-        if (ports.s3() != 0) {
-            access.keepKeysFresh();
-        }
-        return node;
+                self.id(),
+                address.httpPort(),
+                address.gossipPort(),
+                address.transferPort());
     }
 
     private Store openStore() throws IOException {

@@ -34,16 +34,19 @@ import java.util.function.Function;
 /** Answers requests about chunks from this node's store. It answers only after the effect is durable. Thread-safe. */
 public final class ChunkServer {
 
-    private final NodeId self;
+    private final Rpc rpc;
     private final Store store;
     private final UploadRetention retention;
 
     /** @param retention tells which references stay here even if other nodes want them released */
     public ChunkServer(Rpc rpc, Store store, UploadRetention retention) {
-        this.self = rpc.self();
+        this.rpc = rpc;
         this.store = store;
         this.retention = retention;
+    }
 
+    /** Starts to answer. Call it once, before any message can arrive. */
+    public void start() {
         rpc.answer(MessageKind.PIN, this::pin);
         rpc.answer(MessageKind.PIN_STORED, this::pinStored);
         rpc.answer(MessageKind.CHUNK_PUT, this::put);
@@ -145,7 +148,7 @@ public final class ChunkServer {
             return code == NEEDED && tables.chunk(chunk).isEmpty() ? HAVE : code;
         });
         CompletableFuture<Void> written =
-                from.equals(self) ? store.writeHashedChunk(chunk, bytes) : store.writeChunk(chunk, bytes);
+                from.equals(rpc.self()) ? store.writeHashedChunk(chunk, bytes) : store.writeChunk(chunk, bytes);
         return CompletableFuture.allOf(pinned, written)
                 .thenCompose(both -> pinned.join() == NEEDED ? write(chunk, bytes) : pinned);
     }

@@ -179,7 +179,7 @@ final class VirtualNode {
                             SignedLink.Signer.NONE),
                     new ApplicationCalls(info.label()),
                     Runnable::run);
-            new ChunkServer(rpc, store, cluster.uploadRetention());
+            new ChunkServer(rpc, store, cluster.uploadRetention()).start();
             audit = new ManifestAudit(repair, cluster.versionChunks());
             if (world.fault().equals(NO_PERIODIC_JOBS)) {
                 queue.start();

@@ -101,11 +101,12 @@ class CopyRecoveryTest {
         Views views = RepairControlServerTest.views(loop, rpc, store, List.of(1L, 2L, 3L));
         Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
-        new ChunkServer(rpc, store, (tables, upload) -> false);
+        new ChunkServer(rpc, store, (tables, upload) -> false).start();
         for (int peer = 2; peer <= 3; peer++) {
             Store theirs = new MemoryStore(id(peer), Runnable::run);
             theirs.writeChunk(CHUNK, BYTES.duplicate()).join();
-            new ChunkServer(network.attach(id(peer), new SimProcess(world, 0)), theirs, (tables, upload) -> false);
+            new ChunkServer(network.attach(id(peer), new SimProcess(world, 0)), theirs, (tables, upload) -> false)
+                    .start();
         }
         network.courier((from, to, kind) -> {
             asked += kind == MessageKind.CHUNK_GET && !to.equals(SELF) ? 1 : 0;

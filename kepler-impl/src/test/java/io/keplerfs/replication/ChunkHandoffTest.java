@@ -57,7 +57,7 @@ class ChunkHandoffTest {
 
     private void begin() {
         Rpc rpc = network.attach(SELF, loop);
-        new ChunkServer(rpc, store, (tables, upload) -> false);
+        new ChunkServer(rpc, store, (tables, upload) -> false).start();
         Rpc source = network.attach(SOURCE, loop);
         source.serve(MessageKind.CHUNK_GET, (from, head, body, responder) -> {
             if (sourceAnswers) {

@@ -53,7 +53,7 @@ class ChunkServerTest {
                         ? waiting.computeIfAbsent(method.getName(), name -> new CompletableFuture<>())
                                 .thenCompose(go -> call(method, given))
                         : method.invoke(store, given));
-        new ChunkServer(owner, held, (tables, upload) -> false);
+        new ChunkServer(owner, held, (tables, upload) -> false).start();
     }
 
     private CompletableFuture<?> call(Method method, Object[] given) {
