@@ -1,11 +1,13 @@
 package io.keplerfs.sim;
 
+import com.google.common.collect.Lists;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Runs a whole cluster in virtual time: one queue of events, ordered by time and sequence, and one seed. The same seed
@@ -23,9 +25,11 @@ public final class SimLoop {
         }
     }
 
+    private record Note(long nanos, Supplier<String> what) {}
+
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final SplittableRandom random;
-    private final List<String> trace = new ArrayList<>();
+    private final List<Note> trace = new ArrayList<>();
     private long now;
     private long sequence;
 
@@ -68,10 +72,15 @@ public final class SimLoop {
 
     /** Adds a line to the trace, with the virtual time. */
     public void note(String what) {
-        trace.add(now + " " + what);
+        note(() -> what);
+    }
+
+    /** Adds a line whose text is made only if somebody reads it. Most traces are never read. */
+    void note(Supplier<String> what) {
+        trace.add(new Note(now, what));
     }
 
     public List<String> trace() {
-        return trace;
+        return Lists.transform(trace, note -> note.nanos() + " " + note.what().get());
     }
 }

@@ -53,6 +53,8 @@ public final class SimNetwork {
         double delayMillis(NodeId from, NodeId to, MessageKind kind);
     }
 
+    private static final MessageKind[] KINDS = MessageKind.values();
+
     private record Link(NodeId from, NodeId to) {}
 
     private final SimLoop world;
@@ -130,10 +132,11 @@ public final class SimNetwork {
         return ByteBuffer.wrap(taken);
     }
 
-    private static long checksum(ByteBuffer bytes) {
+    private void note(NodeId caller, String way, NodeId server, MessageKind kind, ByteBuffer head) {
         CRC32 crc = new CRC32();
-        crc.update(bytes.duplicate());
-        return crc.getValue();
+        crc.update(head.duplicate());
+        long checksum = crc.getValue();
+        world.note(() -> caller + way + server + " " + kind + " " + checksum);
     }
 
     /** The network as one run of a node sees it. */
@@ -173,10 +176,13 @@ public final class SimNetwork {
                                 TransportException.notDelivered("no connection to " + to, null)));
                 return answer;
             }
-            process.schedule(
-                    timeout,
-                    () -> answer.completeExceptionally(
-                            TransportException.maybeDelivered("no answer within " + timeout.toMillis() + " ms", null)));
+            process.schedule(timeout, () -> {
+                // The stack trace of an exception costs more than the whole call.
+                if (!answer.isDone()) {
+                    answer.completeExceptionally(
+                            TransportException.maybeDelivered("no answer within " + timeout.toMillis() + " ms", null));
+                }
+            });
             ByteBuffer head = copy(request.head());
             ByteBuffer body = copy(request.body());
             int copies = random.nextDouble() < weather.duplication() ? 2 : 1;
@@ -195,7 +201,7 @@ public final class SimNetwork {
 
         private void handle(Port caller, ByteBuffer head, ByteBuffer body, CompletableFuture<Message> answer) {
             MessageKind kind = kind(head);
-            world.note(caller.id + " > " + id + " " + kind + " " + checksum(head));
+            note(caller.id, " > ", id, kind, head);
             bytes.merge(kind, (long) head.remaining(), Long::sum);
             WireReader reader = new WireReader(head);
             reader.u8();
@@ -212,7 +218,7 @@ public final class SimNetwork {
                     ByteBuffer back = copy(response.head());
                     bytes.merge(kind, (long) back.remaining(), Long::sum);
                     send(() -> {
-                        world.note(caller.id + " < " + id + " " + kind + " " + checksum(back));
+                        note(caller.id, " < ", id, kind, back);
                         answer.complete(lend(copy(back), response));
                     });
                 }
@@ -236,7 +242,7 @@ public final class SimNetwork {
 
     private static MessageKind kind(ByteBuffer head) {
         int code = head.get(head.position());
-        for (MessageKind kind : MessageKind.values()) {
+        for (MessageKind kind : KINDS) {
             if (kind.code() == code) {
                 return kind;
             }

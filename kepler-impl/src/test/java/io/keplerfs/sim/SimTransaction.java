@@ -141,6 +141,9 @@ final class SimTransaction implements Store.Transaction {
     }
 
     private SimTables all() {
+        if (changes.registers().isEmpty() && changes.settings().isEmpty()) {
+            return before;
+        }
         SimTables all = new SimTables(before);
         all.putAll(changes);
         return all;
