@@ -173,7 +173,7 @@ class JsonAnswersTest {
             for (Case one : CASES) {
                 if (one.request().startsWith("PUT")) {
                     continue; // The client pauses and repeats a put whose answer it refuses. Listings have the same
-                              // shapes.
+                    // shapes.
                 }
                 JsonObject json = send(gateway, one.request()).json();
                 List<String> fields = new ArrayList<>();
@@ -248,7 +248,7 @@ class JsonAnswersTest {
                             .build();
                 }
             });
-            server.start(InetAddress.getByName("127.0.0.1"), 0);
+            server.start(InetAddress.getLoopbackAddress(), 0);
             client = clientOf(server.getPort());
         }
 
