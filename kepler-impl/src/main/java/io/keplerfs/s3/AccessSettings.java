@@ -18,7 +18,7 @@ final class AccessSettings {
 
     static void putPolicy(Call call) {
         String bucket = call.request().bucket();
-        call.bytes(bytes -> {
+        call.body().bytes(bytes -> {
             String text = policyText(bytes);
             boolean isPublic = parse(bucket, text).isPublic();
             BucketChanges.apply(
@@ -67,7 +67,7 @@ final class AccessSettings {
     }
 
     static void putOwnership(Call call) {
-        call.xml("OwnershipControls", sent -> {
+        call.body().xml("OwnershipControls", sent -> {
             ObjectOwnership ownership = ObjectOwnership.parse(sent);
             BucketChanges.apply(
                     call,

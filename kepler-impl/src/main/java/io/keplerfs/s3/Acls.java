@@ -15,7 +15,7 @@ final class Acls {
 
     static void putOfBucket(Call call) {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
-        call.bytes(document -> {
+        call.body().bytes(document -> {
             Acl acl = new AclReader(owner, owner, call.context().users()).fromHeadersOr(document, call.request());
             BucketChanges.apply(
                     call,
@@ -43,7 +43,7 @@ final class Acls {
         BucketAccess access = BucketAccess.of(call.bucketInfo());
         call.then(
                 ObjectName.of(call).open(call.permissions()),
-                object -> call.bytes(document -> {
+                object -> call.body().bytes(document -> {
                     String owner = access.ownerOf(object.info().notes());
                     Acl acl = new AclReader(
                                     owner, access.owner(), call.context().users())

@@ -29,7 +29,7 @@ final class BucketChanges {
 
     /** @param check refuses a bad document, or returns the one to keep */
     static void put(Call call, BucketDocument document, UnaryOperator<Xml> check) {
-        call.xml(document.root, sent -> {
+        call.body().xml(document.root, sent -> {
             String text = check.apply(sent).toString();
             apply(call, settings -> document.set(settings, text), Replies.ok());
         });

@@ -27,7 +27,7 @@ final class BucketVersioning {
     }
 
     static void put(Call call) {
-        call.xml(ROOT, document -> {
+        call.body().xml(ROOT, document -> {
             if (document.text("MfaDelete").filter("Enabled"::equals).isPresent()) {
                 throw S3Error.NOT_IMPLEMENTED.because("KeplerFS does not implement MFA delete");
             }

@@ -31,17 +31,19 @@ final class Buckets {
         checkName(request.bucket());
         BucketSettings wanted = AccessNotes.ofNewBucket(
                 withLock(request), request, call.requester(), call.context().users());
-        call.bytes(document -> call.then(
-                call.context().cluster.createBucketAsync(request.bucket(), located(wanted, document)), bucket -> {
-                    if (!AccessNotes.isSame(bucket, wanted)
-                            || (wanted.holds() && !bucket.settings().holds())) {
-                        throw S3Error.BUCKET_ALREADY_EXISTS.because(
-                                "the bucket exists already, with another owner or other settings");
-                    }
-                    Reply reply = Replies.ok();
-                    reply.headers().set("Location", "/" + bucket.name());
-                    call.answer(reply);
-                }));
+        call.body()
+                .bytes(document -> call.then(
+                        call.context().cluster.createBucketAsync(request.bucket(), located(wanted, document)),
+                        bucket -> {
+                            if (!AccessNotes.isSame(bucket, wanted)
+                                    || (wanted.holds() && !bucket.settings().holds())) {
+                                throw S3Error.BUCKET_ALREADY_EXISTS.because(
+                                        "the bucket exists already, with another owner or other settings");
+                            }
+                            Reply reply = Replies.ok();
+                            reply.headers().set("Location", "/" + bucket.name());
+                            call.answer(reply);
+                        }));
     }
 
     private static void checkName(String name) {

@@ -20,8 +20,9 @@ record FormUpload(Call posted, FormReader reader, PostForm form) {
     private static final List<String> BROWSER_HEADERS = List.of("Host", "Origin", "Referer", "User-Agent");
 
     static void serve(Call call) {
-        FormReader reader = new FormReader(FormReader.boundaryOf(call.request()), call.rawStream());
-        call.reserve(FormReader.MOST_HELD_BYTES);
+        FormReader reader = new FormReader(
+                FormReader.boundaryOf(call.request()), call.body().raw());
+        call.exchange().hold(FormReader.MOST_HELD_BYTES);
         call.then(reader.fields(), form -> new FormUpload(call, reader, form).authenticate());
     }
 
@@ -42,7 +43,7 @@ record FormUpload(Call posted, FormReader reader, PostForm form) {
         policy.ifPresent(signed -> signed.check(form, put.request().bucket(), put.now()));
         put.permissions().check();
         NewObject object = NewObject.of(put);
-        VerifiedBody body = put.body();
+        VerifiedBody body = put.body().verified();
         body.limitSize(0, put.operation().body().maxBytes());
         policy.ifPresent(signed -> body.limitSize(signed.leastBytes(), signed.mostBytes()));
         put.then(

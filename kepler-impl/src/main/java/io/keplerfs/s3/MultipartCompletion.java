@@ -37,15 +37,15 @@ final class MultipartCompletion {
     static void serve(Call call) {
         call.then(MultipartUpload.find(call), upload -> {
             MultipartCompletion completion = new MultipartCompletion(call, upload);
-            call.xml("CompleteMultipartUpload", document -> completion.answer(ChosenParts.of(document)));
+            call.body().xml("CompleteMultipartUpload", document -> completion.answer(ChosenParts.of(document)));
         });
     }
 
     private void answer(ChosenParts chosen) {
         int bytes = chosen.byNumber().size() * BYTES_PER_PART;
         CompletableFuture<FileInfo> object =
-                call.join(bytes, () -> upload.isDone() ? repeated(chosen) : complete(chosen));
-        call.answerWhenDone(encryption, call.onEventLoop(object).thenApply(this::reply));
+                call.exchange().join(bytes, () -> upload.isDone() ? repeated(chosen) : complete(chosen));
+        call.exchange().answerWhenDone(encryption, call.onEventLoop(object).thenApply(this::reply));
     }
 
     /** Any step can fail because another request has completed or aborted the upload. So a failure asks for its state again. */
@@ -70,7 +70,7 @@ final class MultipartCompletion {
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
         PutOptions options = conditions.withNotes(notes);
-        return call.write(options, attempt -> upload.handle().completeAsync(choices, attempt))
+        return RepeatedWrite.put(call, options, attempt -> upload.handle().completeAsync(choices, attempt))
                 .exceptionallyCompose(Failures.as(
                         InvalidRequestException.class,
                         S3Error.INVALID_PART,

@@ -49,7 +49,8 @@ record NewObject(String contentType, Map<String, String> metadata, Notes notes, 
     /** Stores content that has arrived as a whole. */
     CompletableFuture<FileInfo> put(Call call, PutOptions conditions, byte[] content, ContentHashes hashes) {
         byte[] stored = encryption.encrypt(content, Encryption.WHOLE);
-        return call.write(
+        return RepeatedWrite.put(
+                call,
                 addTo(conditions).withNotes(notesWith(hashes)),
                 options -> call.bucket().putAsync(call.request().key(), stored, options));
     }

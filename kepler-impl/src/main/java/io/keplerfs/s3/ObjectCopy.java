@@ -90,9 +90,11 @@ final class ObjectCopy {
         Optional<Encryption> shared =
                 target.encryption().sharing(source.encryption()).filter(same -> algorithm.equals(algorithmOfSource));
         Encryption encryption = shared.orElse(target.encryption());
-        CompletableFuture<FileInfo> written = call.join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
+        CompletableFuture<FileInfo> written = call.exchange()
+                .join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
-        call.answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
+        call.exchange()
+                .answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
     }
 
     private boolean isOntoItself() {
@@ -118,7 +120,8 @@ final class ObjectCopy {
         notes = notes.equals(Notes.NONE)
                 ? ObjectNote.STORAGE_CLASS.set(notes, ObjectHeaders.storageClass(notes))
                 : notes;
-        return call.write(
+        return RepeatedWrite.put(
+                call,
                 target.withNotes(notes).withEncryption(encryption).addTo(conditions),
                 options -> call.bucket().joinAsync(request.key(), List.of(Piece.of(source.info())), options));
     }

@@ -77,7 +77,7 @@ final class ObjectDeletes {
 
     static void deleteMany(Call call) {
         call.permissions().checkMayDeleteAny();
-        call.xml("Delete", document -> {
+        call.body().xml("Delete", document -> {
             List<Target> targets =
                     document.children("Object").stream().map(Target::of).toList();
             if (targets.isEmpty() || targets.size() > MAX_KEYS) {
@@ -88,9 +88,9 @@ final class ObjectDeletes {
                     .map(String::strip)
                     .filter("true"::equalsIgnoreCase)
                     .isPresent();
-            CompletableFuture<List<Xml>> results =
-                    call.join(targets.stream().mapToInt(Target::weight).sum(), () -> deleteAll(call, targets));
-            call.answerWhenDone(new Encryption.None(), results.thenApply(all -> reply(all, quiet)));
+            CompletableFuture<List<Xml>> results = call.exchange()
+                    .join(targets.stream().mapToInt(Target::weight).sum(), () -> deleteAll(call, targets));
+            call.exchange().answerWhenDone(new Encryption.None(), results.thenApply(all -> reply(all, quiet)));
         });
     }
 
@@ -109,7 +109,7 @@ final class ObjectDeletes {
             CompletableFuture<?> turn =
                     results.size() < PARALLEL ? completedFuture(target) : results.get(results.size() - PARALLEL);
             results.add(turn.thenCompose(ended -> deleteListed(call, target))
-                    .exceptionally(failure -> error(target, call.explain(failure))));
+                    .exceptionally(failure -> error(target, call.exchange().explain(failure))));
         }
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
@@ -159,14 +159,15 @@ final class ObjectDeletes {
 
     private static CompletableFuture<Optional<String>> deleteCurrent(
             Call call, String key, DeleteOptions options, Optional<String> marker) {
-        return call.delete(options, attempt -> call.bucket().deleteAsync(key, attempt))
+        return RepeatedWrite.delete(call, options, attempt -> call.bucket().deleteAsync(key, attempt))
                 .thenApply(existed -> marker);
     }
 
     private static CompletableFuture<Optional<String>> deleteVersion(Call call, String key, VersionId version) {
         DeleteOptions plain = DeleteOptions.defaults();
         DeleteOptions options = call.permissions().bypassesGovernance(key) ? plain.withHoldOverridden() : plain;
-        return call.delete(options, attempt -> call.bucket().versions().deleteAsync(key, version, attempt))
+        return RepeatedWrite.delete(
+                        call, options, attempt -> call.bucket().versions().deleteAsync(key, version, attempt))
                 .thenApply(removed ->
                         removed.filter(FileVersion::marker).map(marker -> BucketVersioning.idOf(marker.file())));
     }

@@ -33,7 +33,7 @@ final class ObjectLock {
     }
 
     static void putConfiguration(Call call) {
-        call.xml(CONFIGURATION, document -> {
+        call.body().xml(CONFIGURATION, document -> {
             Xml checked = Xml.of(CONFIGURATION)
                     .with("ObjectLockEnabled", "Enabled")
                     .with(DefaultRetention.of(document)
@@ -90,14 +90,15 @@ final class ObjectLock {
     }
 
     private static void put(Call call, String root, boolean bypasses, BiFunction<Xml, Notes, Notes> change) {
-        call.xml(
-                root,
-                document -> call.then(
-                        ObjectName.of(call).annotate(call.permissions(), bypasses, notes -> {
-                            requireLock(call);
-                            return change.apply(document, notes);
-                        }),
-                        object -> call.answer(Replies.ok())));
+        call.body()
+                .xml(
+                        root,
+                        document -> call.then(
+                                ObjectName.of(call).annotate(call.permissions(), bypasses, notes -> {
+                                    requireLock(call);
+                                    return change.apply(document, notes);
+                                }),
+                                object -> call.answer(Replies.ok())));
     }
 
     /**

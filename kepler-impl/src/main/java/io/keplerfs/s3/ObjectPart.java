@@ -28,7 +28,8 @@ record ObjectPart(int number, ByteRange range, PartTag tag) {
         if (ObjectNote.MULTIPART.in(object.info().notes()).isEmpty()) {
             return completedFuture(List.of());
         }
-        call.reserve(BYTES * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / MIN_BYTES));
+        call.exchange()
+                .hold(BYTES * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / MIN_BYTES));
         return call.onEventLoop(object.partsAsync()).thenApply(ObjectPart::lineUp);
     }
 

@@ -15,15 +15,16 @@ final class ObjectPuts {
         }
         NewObject object = NewObject.of(call);
         PutOptions conditions = Writes.conditions(call.request());
-        VerifiedBody body = call.body();
+        VerifiedBody body = call.body().verified();
         Step<FileInfo> answer = written -> call.answer(reply(call, written, object.encryption()));
-        if (call.hasSmallContent()) {
-            call.bytes(content -> call.then(object.put(call, conditions, content, ContentHashes.of(body)), answer));
+        if (call.body().isSmall()) {
+            call.body()
+                    .bytes(content -> call.then(object.put(call, conditions, content, ContentHashes.of(body)), answer));
         } else {
             call.then(
                     Writes.checkEarly(call, conditions),
                     holds -> call.then(
-                            object.put(call, conditions, call.stream(), () -> ContentHashes.of(body)), answer));
+                            object.put(call, conditions, call.body().stream(), () -> ContentHashes.of(body)), answer));
         }
     }
 

@@ -93,7 +93,9 @@ final class ObjectRead {
         if (request.method().equals("HEAD")) {
             call.answer(head.withContentLength(range.length()));
         } else {
-            call.then(DecryptedSnapshot.of(call, stored, encryption), plain -> call.send(head, plain, range));
+            call.then(
+                    DecryptedSnapshot.of(call, stored, encryption),
+                    plain -> call.exchange().sendObject(head, plain, range));
         }
     }
 

@@ -34,7 +34,7 @@ final class PartWrite {
 
     static void put(Call call) {
         int number = PartNumber.of(call.request());
-        call.body().limitSize(0, MAX_PART_BYTES);
+        call.body().verified().limitSize(0, MAX_PART_BYTES);
         call.then(MultipartUpload.findUnfinished(call), upload -> new PartWrite(call, upload, number).put());
     }
 
@@ -47,9 +47,9 @@ final class PartWrite {
     }
 
     private void put() {
-        VerifiedBody body = call.body();
+        VerifiedBody body = call.body().verified();
         upload.algorithm().ifPresent(body::useAlgorithm);
-        call.then(store(call.stream(), () -> ContentHashes.of(body)), part -> {
+        call.then(store(call.body().stream(), () -> ContentHashes.of(body)), part -> {
             Reply reply = Replies.ok();
             reply.headers().set("ETag", ETag.quoted(PartTag.of(part).etag()));
             body.checksum()
@@ -83,9 +83,12 @@ final class PartWrite {
         if (range.length() > MAX_PART_BYTES) {
             throw S3Error.ENTITY_TOO_LARGE.because("a part may have at most " + MAX_PART_BYTES + " bytes");
         }
-        CompletableFuture<PartInfo> copied = call.join(0, () -> copyRange(source, range))
+        CompletableFuture<PartInfo> copied = call.exchange()
+                .join(0, () -> copyRange(source, range))
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
-        call.answerWhenDone(encryption, call.onEventLoop(copied).thenApply(part -> source.describe(replyToCopy(part))));
+        call.exchange()
+                .answerWhenDone(
+                        encryption, call.onEventLoop(copied).thenApply(part -> source.describe(replyToCopy(part))));
     }
 
     private CompletableFuture<PartInfo> copyRange(CopySource source, ByteRange range) {

@@ -2,7 +2,9 @@ package io.keplerfs.s3;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.web.WebExchange;
@@ -23,6 +25,21 @@ record RepeatedWrite<T>(
         ScheduledExecutorService timer, LongSupplier nanoClock, Function<VersionId, CompletableFuture<T>> again) {
     static final Duration PATIENCE = Duration.ofSeconds(10);
     static final Duration PAUSE = Duration.ofMillis(250);
+
+    /** Runs a put that can be repeated, and repeats it while its outcome is unknown. */
+    static <T> CompletableFuture<T> put(Call call, PutOptions options, Function<PutOptions, CompletableFuture<T>> put) {
+        return of(call, id -> put.apply(options.retryOf(id))).after(put.apply(options));
+    }
+
+    /** The same for a delete. */
+    static <T> CompletableFuture<T> delete(
+            Call call, DeleteOptions options, Function<DeleteOptions, CompletableFuture<T>> delete) {
+        return of(call, id -> delete.apply(options.retryOf(id))).after(delete.apply(options));
+    }
+
+    private static <T> RepeatedWrite<T> of(Call call, Function<VersionId, CompletableFuture<T>> again) {
+        return new RepeatedWrite<>(call.exchange().loop(), call.context().server::nanoTime, again);
+    }
 
     CompletableFuture<T> after(CompletableFuture<T> first) {
         return first.exceptionallyCompose(

@@ -29,6 +29,16 @@ final class RequestLog {
         }
     }
 
+    /** What is known of a request at its end. Request and operation are null if the checks did not get that far. */
+    record Entry(
+            String id,
+            @Nullable S3Request request,
+            @Nullable Operation operation,
+            Requester requester,
+            boolean admitted,
+            int status,
+            @Nullable S3Error error) {}
+
     RequestLog(AuditWriter audit, boolean auditsWrites) {
         this.audit = audit;
         this.auditsWrites = auditsWrites;
@@ -38,18 +48,18 @@ final class RequestLog {
         return counts.measures();
     }
 
-    void record(S3Exchange exchange, int status) {
-        Operation operation = exchange.operation;
-        S3Request request = exchange.parsed;
-        counts.add(new Kind(operation, status), exchange.elapsedNanos());
-        boolean refused = status == HttpResponseStatus.FORBIDDEN.code();
-        if (operation == null || request == null || !(refused || (exchange.admitted && isWanted(operation)))) {
+    void record(WebExchange exchange, Entry entry) {
+        Operation operation = entry.operation;
+        S3Request request = entry.request;
+        counts.add(new Kind(operation, entry.status), exchange.elapsedNanos());
+        boolean refused = entry.status == HttpResponseStatus.FORBIDDEN.code();
+        if (operation == null || request == null || !(refused || (entry.admitted && isWanted(operation)))) {
             return;
         }
         AuditWriter.Who who =
-                new AuditWriter.Who(exchange.requester.key().map(AccessKey::id).orElse(""), Optional.empty());
-        Consumer<JsonObject> details = line -> describe(exchange, request, status, line);
-        if (refused || exchange.requester.isAnonymous()) {
+                new AuditWriter.Who(entry.requester.key().map(AccessKey::id).orElse(""), Optional.empty());
+        Consumer<JsonObject> details = line -> describe(entry, request, line);
+        if (refused || entry.requester.isAnonymous()) {
             audit.writeLimited(refused ? "refusal" : "change", exchange, who, details);
         } else {
             audit.write(exchange, who, details);
@@ -64,12 +74,12 @@ final class RequestLog {
         };
     }
 
-    private static void describe(S3Exchange exchange, S3Request request, int status, JsonObject line) {
-        line.addProperty("route", "s3:" + exchange.operation);
+    private static void describe(Entry entry, S3Request request, JsonObject line) {
+        line.addProperty("route", "s3:" + entry.operation);
         line.addProperty("bucket", shortened(request.bucket()));
-        line.addProperty("key", exchange.admitted ? request.key() : shortened(request.key()));
-        line.addProperty("status", status);
-        S3Error error = exchange.error;
+        line.addProperty("key", entry.admitted ? request.key() : shortened(request.key()));
+        line.addProperty("status", entry.status);
+        S3Error error = entry.error;
         if (error != null) {
             line.addProperty("error", error.code());
         }
@@ -79,7 +89,7 @@ final class RequestLog {
             sources.add(shortened(source));
             line.add("from", sources);
         });
-        line.addProperty("requestId", exchange.id());
+        line.addProperty("requestId", entry.id);
     }
 
     private static String shortened(String name) {

@@ -3,7 +3,6 @@ package io.keplerfs.s3;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.BucketInfo;
-import io.keplerfs.web.DiscardedBody;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -21,29 +20,23 @@ import java.util.concurrent.CompletableFuture;
  */
 record S3Dispatcher(S3Context context, S3Exchange exchange) {
     void begin() {
-        S3Request request = S3Request.parse(
-                exchange.request(),
-                context.server.options().tls().isPresent(),
-                exchange.address(),
-                context.options.domains(),
-                context.options.webDomains());
-        exchange.parsed = request;
+        S3Request request = exchange.parse();
         if (!request.hasHeader(CorsRules.ORIGIN) || request.bucket().isEmpty()) {
             route(request);
             return;
         }
         // A page can read why its signature was refused only if that answer has the CORS headers of the bucket.
-        exchange.then(findBucket(request).handle((bucket, missing) -> Optional.ofNullable(bucket)), found -> {
-            found.ifPresent(bucket -> exchange.corsHeaders = Cors.headers(request, bucket));
+        CompletableFuture<BucketInfo> lookup = findBucket(request, Requester.ANONYMOUS);
+        exchange.then(lookup.handle((bucket, missing) -> Optional.ofNullable(bucket)), found -> {
+            found.ifPresent(bucket -> exchange.allowOrigin(Cors.headers(request, bucket)));
             route(request);
         });
     }
 
     private void route(S3Request request) {
-        Operation operation = Router.route(request);
-        exchange.operation = operation;
+        Operation operation = exchange.route(request);
         exchange.then(authenticate(request, operation), requester -> {
-            exchange.requester = requester;
+            exchange.attribute(request, requester);
             authorize(request, operation, requester);
         });
     }
@@ -60,28 +53,22 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
             admit(new Call(context, exchange, request, operation, requester, null));
             return;
         }
-        exchange.then(findBucket(request), bucket -> {
-            exchange.corsHeaders = Cors.headers(request, bucket);
+        exchange.then(findBucket(request, requester), bucket -> {
+            exchange.allowOrigin(Cors.headers(request, bucket));
             Call call = new Call(context, exchange, request, operation, requester, bucket);
             call.permissions().check();
             admit(call);
         });
     }
 
-    private CompletableFuture<BucketInfo> findBucket(S3Request request) {
-        return exchange.requester.isAnonymous()
+    private CompletableFuture<BucketInfo> findBucket(S3Request request, Requester requester) {
+        return requester.isAnonymous()
                 ? context.findBucketForStranger(request.bucket())
                 : context.findBucket(request.bucket());
     }
 
     private void admit(Call call) {
         S3Request.checkKey(call.request().key());
-        exchange.admitted = true;
-        if (call.operation().body() == Operation.Body.NONE) {
-            exchange.receive(new DiscardedBody(
-                    context.server.limits().smallBytes(), () -> exchange.attempt(() -> Handlers.serve(call))));
-        } else {
-            Handlers.serve(call);
-        }
+        exchange.admit(call.operation().body(), () -> Handlers.serve(call));
     }
 }

@@ -1,9 +1,17 @@
 package io.keplerfs.s3;
 
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.web.BodyParts;
+import io.keplerfs.web.BodyPipe;
+import io.keplerfs.web.ByteRange;
+import io.keplerfs.web.ConnectionBudget;
+import io.keplerfs.web.DiscardedBody;
 import io.keplerfs.web.HttpConnection;
+import io.keplerfs.web.JoinBudget;
 import io.keplerfs.web.Problem;
+import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
 import io.keplerfs.web.RequestText;
 import io.keplerfs.web.WebExchange;
@@ -14,6 +22,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,23 +35,23 @@ final class S3Exchange extends WebExchange {
     private final Consumer<S3Exchange> handler;
     private final String id;
 
-    /** The {@link S3Dispatcher} sets this and the next fields as it learns them. */
-    volatile @Nullable S3Request parsed;
+    /** This and the next fields are known as far as the request has passed its checks. */
+    private volatile @Nullable S3Request parsed;
 
-    volatile @Nullable Operation operation;
-    volatile Requester requester = Requester.ANONYMOUS;
+    private volatile @Nullable Operation operation;
+    private volatile Requester requester = Requester.ANONYMOUS;
 
     /** What every answer gets besides its own headers, also an error. */
-    volatile Map<String, String> corsHeaders = Map.of();
+    private volatile Map<String, String> corsHeaders = Map.of();
 
     /** Whether the request has reached its handler. */
-    volatile boolean admitted;
+    private volatile boolean admitted;
 
     /** Whether the bytes of an object flow. */
-    volatile boolean transfers;
+    private volatile boolean transfers;
 
     /** The error that was answered, for the audit log. */
-    volatile @Nullable S3Error error;
+    private volatile @Nullable S3Error error;
 
     S3Exchange(HttpConnection connection, HttpRequest head, S3Context context, Consumer<S3Exchange> handler) {
         super(connection, head);
@@ -51,13 +60,76 @@ final class S3Exchange extends WebExchange {
         this.id = context.newRequestId();
     }
 
-    String id() {
-        return id;
-    }
-
     @Override
     protected void serve() {
         handler.accept(this);
+    }
+
+    S3Request parse() {
+        boolean tls = context.server.options().tls().isPresent();
+        S3Request request =
+                S3Request.parse(request(), tls, address(), context.options.domains(), context.options.webDomains());
+        parsed = request;
+        return request;
+    }
+
+    Operation route(S3Request request) {
+        Operation routed = Router.route(request);
+        operation = routed;
+        return routed;
+    }
+
+    /** Makes the signer pay. Errors and the audit log speak of this request. */
+    void attribute(S3Request request, Requester signer) {
+        parsed = request;
+        requester = signer;
+    }
+
+    void allowOrigin(Map<String, String> headers) {
+        corsHeaders = headers;
+    }
+
+    /** Passes the request to its handler: at once if that reads a body, and else when the request has ended. */
+    void admit(Operation.Body body, Runnable handle) {
+        admitted = true;
+        if (body == Operation.Body.NONE) {
+            receive(new DiscardedBody(context.server.limits().smallBytes(), () -> attempt(handle::run)));
+        } else {
+            handle.run();
+        }
+    }
+
+    /** Reserves memory until the request has ended, or refuses the request. */
+    void hold(long bytes) {
+        transfers = true;
+        try {
+            reserve(bytes, ConnectionBudget.Need.REQUEST);
+        } catch (RefusedRequestException refused) {
+            throw Failures.explain(refused.problem());
+        }
+    }
+
+    /** Lets a large body come, or refuses the request for lack of memory. */
+    BodyPipe receivePiped() {
+        transfers = true;
+        try {
+            BodyPipe pipe = newPipe();
+            receive(pipe);
+            return pipe;
+        } catch (RefusedRequestException refused) {
+            throw Failures.explain(refused.problem());
+        }
+    }
+
+    /** Answers with bytes of an object. */
+    void sendObject(Reply head, FileSnapshot object, ByteRange range) {
+        transfers = true;
+        attempt(() -> send(head, object, BodyParts.of(range)));
+    }
+
+    /** Runs a copy or a completion, which goes on when its client has left, within the {@link JoinBudget}. */
+    <T> CompletableFuture<T> join(int documentBytes, Supplier<CompletableFuture<T>> join) {
+        return context.server.joins().run(requester.key().map(AccessKey::id).orElse(""), documentBytes, join);
     }
 
     /** Anonymous callers are strangers. Only their transfers, which need reserved memory, share one account. */
@@ -81,6 +153,7 @@ final class S3Exchange extends WebExchange {
         return replyTo(explain(failure));
     }
 
+    /** The error for a failure, also for one that does not end the request. An unexpected one is logged. */
     S3Exception explain(Throwable failure) {
         S3Request request = parsed;
         if (request != null && unwrap(failure) instanceof NotFoundException) {
@@ -133,14 +206,14 @@ final class S3Exchange extends WebExchange {
 
     @Override
     protected void ended(int status) {
-        context.log.record(this, status);
+        context.log.record(this, new RequestLog.Entry(id, parsed, operation, requester, admitted, status, error));
     }
 
     EventExecutor loop() {
         return connection().context().executor();
     }
 
-    /** Answers with the result of long work. See {@link SlowAnswer}. */
+    /** Answers with the XML result of a copy or a completion. If that takes long, see {@link SlowAnswer}, only the headers of the encryption remain. */
     void answerWhenDone(Encryption encryption, CompletableFuture<Reply> result) {
         new SlowAnswer(this, connection(), encryption).await(result);
     }

@@ -25,7 +25,7 @@ final class Tagging {
 
     /** Reads the body first, because a policy may ask about the new tags. */
     static void put(Call call) {
-        call.xml("Tagging", document -> {
+        call.body().xml("Tagging", document -> {
             Tags tags = Tags.of(document, Tags.MAX_OF_OBJECT);
             ObjectName name = ObjectName.of(call);
             call.then(

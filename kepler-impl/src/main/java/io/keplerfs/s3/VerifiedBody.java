@@ -11,7 +11,6 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,11 +54,6 @@ final class VerifiedBody {
 
     private void compute(ChecksumAlgorithm one) {
         running.computeIfAbsent(one, ChecksumAlgorithm::start);
-    }
-
-    /** The size of the content without its framing, if the client has named it. */
-    OptionalLong declaredSize() {
-        return claims.size();
     }
 
     /** Refuses other sizes with EntityTooSmall or EntityTooLarge: at once if the size is declared, else while reading. */

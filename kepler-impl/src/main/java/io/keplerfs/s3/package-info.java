@@ -7,7 +7,7 @@
  * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
  * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
  * browsers:  Cors → CorsRules, WebsiteVisit → Website
- * body:      BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
+ * body:      RequestBody → BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
  * buckets:   Buckets, BucketVersioning, ObjectListing;  BucketChanges → BucketDocument (all settings that are documents)
  * read:      ObjectName → ObjectRead (ObjectConditions, ObjectPart), ObjectAttributes
