@@ -47,7 +47,7 @@ final class EventStream {
     /** Begins the response. The caller has {@linkplain Exchange#claim claimed} the answer. */
     void open() {
         later(() -> {
-            ctx.writeAndFlush(connection.head(exchange, head())).addListener(connection::closeIfFailed);
+            ctx.writeAndFlush(exchange.responseHead(head())).addListener(connection::closeIfFailed);
             connection.closeWhenClientLeaves();
         });
     }

@@ -52,7 +52,7 @@ final class SlowAnswer {
             begun = true;
             Reply head = Replies.xml(HttpResponseStatus.OK, DECLARATION).withContentLength(Reply.ENDLESS);
             encryption.describe(head.headers());
-            connection.context().write(connection.head(exchange, head));
+            connection.context().write(exchange.responseHead(head));
             write(Unpooled.wrappedBuffer(DECLARATION));
         }
     }

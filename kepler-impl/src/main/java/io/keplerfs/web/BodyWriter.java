@@ -152,7 +152,7 @@ final class BodyWriter {
             throw new IOException("another response was sent already");
         }
         begun = true;
-        ctx.write(connection.head(exchange, head));
+        ctx.write(exchange.responseHead(head));
     }
 
     /** The client has taken a piece, or is lost. Called on the event loop. */

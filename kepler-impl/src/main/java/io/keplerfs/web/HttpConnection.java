@@ -10,11 +10,8 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -40,10 +37,24 @@ import org.slf4j.LoggerFactory;
  * #wantsInput wants input}. While it does not, TCP slows the client down to the speed of the cluster. After each step it tells the
  * {@link ConnectionBudget} what it holds.
  *
+ * <p>Only {@link #enter} changes the phase, and it refuses a change that this table lacks. So a connection reads a further request
+ * only after it has read all of the last one, and sent all of its response.
+ *
  * <pre>
- *   HEAD -- headers read --> BODY -- last byte read --> SERVING -- response sent --> HEAD
- *                             | response sent before that                 | not kept alive
- *                             '--> LINGER (the client reads it) ------> CLOSED
+ * phase      reads            event                                    next phase
+ * IDLE       yes              the connection opens, or bytes come      HEAD
+ * IDLE, HEAD yes              the head is parsed                       OPENING
+ * OPENING    no               the service has seen the head            BODY
+ * BODY       for a receiver   the request ends without a receiver      END_WAITS
+ *                             the receiver has the last byte           SERVING
+ *                             a response is sent before that           LINGER
+ * END_WAITS  no               the service names a receiver             BODY
+ *                             a response is sent before that           LINGER
+ * SERVING    no               the response is sent, and kept alive     IDLE
+ *                             an endless response begins               STREAMING
+ * STREAMING  and discards
+ * LINGER     and discards
+ * any                         either side closes, or time is over      CLOSED
  * </pre>
  */
 public final class HttpConnection extends ChannelInboundHandlerAdapter {
@@ -57,11 +68,44 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final int PIECES_PER_TURN = 32;
 
     private enum Phase {
+        IDLE,
+        /** The time for the head runs. More bytes do not start it again. */
         HEAD,
+        /** The decoder is delivering the head, and goes on by itself afterwards. */
+        OPENING,
         BODY,
+        /** The decoder delivers the end of a request without a body together with the head, so it can come before its receiver. */
+        END_WAITS,
         SERVING,
+        /** The response goes on until one side closes the connection. */
+        STREAMING,
+        /** The client reads an early response. Closing at once would reset the connection before that. */
         LINGER,
-        CLOSED
+        CLOSED;
+
+        boolean mayFollow(Phase last) {
+            return switch (this) {
+                case IDLE, STREAMING -> last == SERVING;
+                case HEAD -> last == IDLE;
+                case OPENING -> last.awaitsHead();
+                case BODY -> last == OPENING || last == END_WAITS;
+                case END_WAITS, SERVING -> last == BODY;
+                case LINGER -> last == BODY || last == END_WAITS;
+                case CLOSED -> true;
+            };
+        }
+
+        boolean awaitsHead() {
+            return this == IDLE || this == HEAD;
+        }
+
+        boolean isInRequest() {
+            return this == OPENING || this == BODY || this == END_WAITS;
+        }
+
+        boolean isInResponse() {
+            return this == SERVING || this == STREAMING;
+        }
     }
 
     private final WebServer server;
@@ -70,35 +114,20 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     private final ConnectionBudget.Account account;
     private ChannelHandlerContext ctx;
     private DeadlineTimer deadline;
-    private Phase phase = Phase.HEAD;
+    private Phase phase = Phase.IDLE;
     private @Nullable WebExchange exchange;
     private @Nullable BodyReceiver body;
     private BodyPace pace = new BodyPace();
     private String address = "";
 
-    /** Whether the time for the current head runs. More bytes do not start it again. */
-    private boolean headTimed;
-
     /** Since when the connection waits for its client, or {@link ConnectionBudget#NOT_WAITING}. */
     private long waitingSinceNanos;
-
-    /** Whether the decoder is delivering a message. It goes on by itself then. */
-    private boolean parsing;
-
-    /** Whether a request without a body has ended before it had a receiver. The decoder delivers such an end with the head. */
-    private boolean endWaits;
 
     private int piecesInTurn;
     private int lastReadBytes;
 
     /** Size of a whole response that the client has not taken yet. */
     private long unsentBytes;
-
-    /** Whether the client has closed its sending side. It may still read, so requests that it sent before are served. */
-    private boolean inputClosed;
-
-    /** Whether the response goes on until one side closes the connection. */
-    private boolean endless;
 
     @SuppressWarnings("NullAway.Init") // ctx and deadline: set by handlerAdded, before any event
     HttpConnection(WebServer server, WebService service) {
@@ -119,6 +148,27 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         return decoder;
     }
 
+    /** Changes the phase, and sets the time limit with which the next one begins. */
+    private void enter(Phase next) {
+        if (!next.mayFollow(phase)) {
+            ctx.close();
+            throw new IllegalStateException(ctx.channel() + " cannot go from " + phase + " to " + next);
+        }
+        phase = next;
+        switch (next) {
+            case IDLE -> waitForClient(server.timeouts().keepAlive());
+            case HEAD -> waitForClient(server.timeouts().head());
+            case OPENING -> waitForNode();
+            case BODY, END_WAITS, SERVING -> {} // each read and each write sets its own limit
+            case STREAMING -> decoder.discard();
+            case LINGER -> {
+                decoder.discard();
+                waitForClient(server.timeouts().linger());
+            }
+            case CLOSED -> deadline.cancel();
+        }
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         ctx = context;
@@ -134,15 +184,15 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        parsing = true;
         try {
-            if (message instanceof HttpRequest head && phase == Phase.HEAD) {
+            if (message instanceof HttpRequest head && phase.awaitsHead()) {
+                enter(Phase.OPENING);
                 begin(head);
+                enter(Phase.BODY);
             } else if (message instanceof HttpContent content && phase == Phase.BODY) {
                 accept(content);
             }
         } finally {
-            parsing = false;
             ReferenceCountUtil.release(message);
         }
     }
@@ -156,16 +206,15 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Notes that bytes arrived from the network, before they are decrypted and parsed. */
     void bytesArrived(int bufferBytes) {
         lastReadBytes = bufferBytes;
-        if (endless) {
+        if (phase == Phase.STREAMING) {
             later(this::cut); // no further request can be answered, and this is how TLS says goodbye
         }
         timeHead();
     }
 
     private void timeHead() {
-        if (phase == Phase.HEAD && !headTimed) {
-            headTimed = true;
-            waitForClient(server.timeouts().head());
+        if (phase == Phase.IDLE) {
+            enter(Phase.HEAD);
         }
     }
 
@@ -180,10 +229,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void begin(HttpRequest head) {
-        phase = Phase.BODY;
-        headTimed = false;
         pace = new BodyPace();
-        waitForNode();
         server.metrics.inFlight.increment();
         WebExchange begun = service.open(this, head);
         exchange = begun;
@@ -201,7 +247,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     void receive(WebExchange asking, BodyReceiver receiver) {
-        if (!serves(asking) || phase != Phase.BODY) {
+        if (!serves(asking) || !phase.isInRequest()) {
             receiver.fail(new IOException("the client closed the connection"));
             return;
         }
@@ -215,7 +261,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         asking.receiving = true;
         body = receiver;
-        if (!parsing) {
+        if (phase != Phase.OPENING) {
             resume();
         }
     }
@@ -228,7 +274,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         BodyReceiver receiver = body;
         WebExchange current = exchange;
         if (receiver == null || current == null) {
-            endWaits = content == LastHttpContent.EMPTY_LAST_CONTENT;
+            if (content == LastHttpContent.EMPTY_LAST_CONTENT) {
+                enter(Phase.END_WAITS);
+            }
             return;
         }
         DecoderResult decoded = content.decoderResult();
@@ -246,9 +294,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (content instanceof LastHttpContent && charge()) {
-            phase = Phase.SERVING;
-            current.requestEndedNanos = server.nanoTime();
-            current.requestEnded = true;
+            enter(Phase.SERVING);
+            current.endRequest();
             current.attempt(receiver::end);
         } else if (++piecesInTurn == PIECES_PER_TURN) {
             resumeAfterOthers();
@@ -273,10 +320,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     boolean wantsInput() {
         return account.isOpen()
                 && switch (phase) {
-                    case HEAD, LINGER -> true;
+                    case IDLE, HEAD, STREAMING, LINGER -> true;
                     case BODY -> body != null && !body.full() && piecesInTurn < PIECES_PER_TURN;
-                    case SERVING -> endless;
-                    case CLOSED -> false;
+                    case OPENING, END_WAITS, SERVING, CLOSED -> false;
                 };
     }
 
@@ -285,7 +331,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (server.budget.isCongested()) {
             return GatewayLimits.CONGESTED_READ_BYTES;
         }
-        return phase != Phase.HEAD && server.budget.isRoomy()
+        return !phase.awaitsHead() && server.budget.isRoomy()
                 ? GatewayLimits.READ_BYTES
                 : GatewayLimits.SMALL_READ_BYTES;
     }
@@ -306,8 +352,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Goes on after a pause, first with the bytes that have arrived before it. */
     private void resume() {
-        if (endWaits && body != null) {
-            endWaits = false;
+        if (phase == Phase.END_WAITS && body != null) {
+            enter(Phase.BODY);
             accept(LastHttpContent.EMPTY_LAST_CONTENT);
         }
         if (wantsInput() && decoder.isPaused()) {
@@ -326,7 +372,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
             waitingSinceNanos -= pace.nanosWithoutProgress();
         }
         if (charge() && reads) {
-            if (inputClosed) {
+            if (decoder.hasInputEnded()) {
                 ctx.close();
             } else {
                 ctx.read();
@@ -345,7 +391,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (server.budget.charge(account, payer, heldBytes() + GatewayLimits.REQUEST_BYTES, waitingSinceNanos)) {
             return true;
         }
-        if (phase == Phase.BODY) {
+        if (phase.isInRequest()) {
             refuseBody(NO_ROOM);
             charge();
         } else {
@@ -361,7 +407,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
                 + (body == null ? 0 : body.heldBytes());
         if (server.options.tls().isPresent()) {
             bytes += GatewayLimits.TLS_BYTES + 2L * lastReadBytes;
-            if (phase != Phase.SERVING && ctx.channel().isActive()) {
+            if (!phase.isInResponse() && ctx.channel().isActive()) {
                 // TLS answers some records by itself, also if the client never reads.
                 bytes += ctx.channel().bytesBeforeWritable();
             }
@@ -380,7 +426,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (ctx.channel().isActive()) {
             server.metrics.evictedConnections.increment();
             log.debug("{} is closed in phase {} to make room for others", ctx.channel(), phase);
-            if (phase == Phase.BODY && exchange != null && exchange.claim()) {
+            if (phase.isInRequest() && exchange != null && exchange.claim()) {
                 // A proxy takes a node for dead that closes a connection without an answer.
                 send(exchange, exchange.replyTo(NO_ROOM));
             }
@@ -390,7 +436,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Closes at once. TLS would wait for the client, and the kernel would keep megabytes of a response that nobody reads. */
     public void cut() {
-        if (phase == Phase.SERVING && ctx.channel().isActive()) {
+        if (phase.isInResponse() && ctx.channel().isActive()) {
             ctx.channel().config().setOption(ChannelOption.SO_LINGER, 0);
         }
         ctx.pipeline().firstContext().close();
@@ -408,7 +454,6 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
-            inputClosed = true;
             readOn();
         }
         context.fireUserEventTriggered(event);
@@ -416,7 +461,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Called on the event loop. */
     void sendAfterBody(WebExchange answered, Reply reply) {
-        if (!serves(answered) || phase != Phase.BODY || !isWorthReading(answered)) {
+        if (!serves(answered) || !phase.isInRequest() || !isWorthReading(answered)) {
             send(answered, reply);
             return;
         }
@@ -426,7 +471,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private boolean isWorthReading(WebExchange answered) {
-        return endWaits
+        return phase == Phase.END_WAITS
                 || (!awaitsContinue(answered)
                         && HttpUtil.getContentLength(answered.request(), 0L) <= UnreadBody.MOST_BYTES);
     }
@@ -436,9 +481,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (answered != exchange || phase == Phase.CLOSED) {
             return;
         }
-        HttpResponse head = head(answered, reply);
+        HttpResponse head = answered.responseHead(reply);
         byte[] bytes = answered.isHead() ? new byte[0] : reply.body();
-        if (phase == Phase.BODY) {
+        if (phase.isInRequest()) {
             dropBody("the request was answered");
         }
         HttpResponseStatus status = reply.status();
@@ -464,34 +509,10 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Adds the headers that every response has, and returns status and headers. Thread-safe. */
-    public HttpResponse head(WebExchange answered, Reply reply) {
-        if (answered.requestEnded) {
-            server.traffic.answered(server.nanoTime() - answered.requestEndedNanos);
-        }
-        boolean hasLength = reply.contentLength() != Reply.ENDLESS;
-        boolean keepAlive =
-                hasLength && answered.requestEnded && !server.isClosing() && HttpUtil.isKeepAlive(answered.request());
-        answered.keptAlive = keepAlive;
-        reply.headers().set(HttpHeaderNames.DATE, server.date());
-        if (hasLength
-                && reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
-                && reply.status().code() != HttpResponseStatus.NOT_MODIFIED.code()) {
-            reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.contentLength());
-        }
-        if (!keepAlive) {
-            reply.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-        } else if (!answered.request().protocolVersion().isKeepAliveDefault()) {
-            reply.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
-        }
-        answered.addHeaders(reply.headers());
-        return new DefaultHttpResponse(HttpVersion.HTTP_1_1, reply.status(), reply.headers());
-    }
-
     /** Closes the connection if the client reads nothing of the response for too long. Thread-safe. */
     public void awaitClient(BooleanSupplier stillWaits) {
         ctx.executor().execute(() -> {
-            if (phase == Phase.SERVING && stillWaits.getAsBoolean()) {
+            if (phase.isInResponse() && stillWaits.getAsBoolean()) {
                 waitForClient(server.timeouts().writeStall());
                 charge();
             }
@@ -504,10 +525,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         charge();
     }
 
-    /** Reads on during an endless response, because only a read notices at once that the client has left. */
+    /** Reads on during an endless response, because only a read notices at once that the client has left. The request must have ended. */
     public void closeWhenClientLeaves() {
-        endless = true;
-        decoder.discard();
+        enter(Phase.STREAMING);
         resume();
     }
 
@@ -532,27 +552,18 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         ended(answered, success ? status.code() : WebExchange.ABORTED);
-        if (success && answered.keptAlive && !server.isClosing()) {
-            phase = Phase.HEAD;
-            waitForClient(server.timeouts().keepAlive());
+        if (success && answered.isKeptAlive() && !server.isClosing()) {
+            enter(Phase.IDLE);
             readOn();
             if (decoder.isPaused()) {
                 resumeAfterOthers();
             }
-        } else if (success && !answered.requestEnded) {
-            linger();
+        } else if (success && !answered.hasRequestEnded()) {
+            enter(Phase.LINGER);
+            ((DuplexChannel) ctx.channel()).shutdownOutput().addListener(done -> later(this::resume));
         } else {
             ctx.close();
         }
-    }
-
-    /** Waits while the client reads the response. Closing at once would reset the connection before that. */
-    private void linger() {
-        phase = Phase.LINGER;
-        decoder.discard();
-        waitForClient(server.timeouts().linger());
-        ChannelFuture closed = ((DuplexChannel) ctx.channel()).shutdownOutput();
-        closed.addListener(done -> later(this::resume));
     }
 
     private void ended(WebExchange answered, int status) {
@@ -574,7 +585,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         log.debug("{} closed, because its time limit in phase {} is over", ctx.channel(), phase);
-        if (phase == Phase.SERVING) {
+        if (phase.isInResponse()) {
             cut();
         } else {
             ctx.close();
@@ -583,15 +594,14 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Closes an idle connection. Others close after their response. Called on the event loop. */
     void drain() {
-        if (phase == Phase.HEAD) {
+        if (phase.awaitsHead()) {
             ctx.close();
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        phase = Phase.CLOSED;
-        deadline.cancel();
+        enter(Phase.CLOSED);
         server.budget.close(account);
         WebExchange aborted = exchange;
         if (aborted != null) {

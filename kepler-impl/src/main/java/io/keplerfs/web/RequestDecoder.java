@@ -4,6 +4,7 @@ import com.google.common.base.CharMatcher;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
@@ -46,6 +47,7 @@ final class RequestDecoder extends HttpRequestDecoder {
 
     private boolean paused;
     private boolean discarding;
+    private boolean inputEnded;
 
     RequestDecoder(BooleanSupplier wanted) {
         super(new HttpDecoderConfig()
@@ -135,7 +137,13 @@ final class RequestDecoder extends HttpRequestDecoder {
     /** Netty would drop the waiting bytes when the client closes its sending side. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        inputEnded |= event instanceof ChannelInputShutdownEvent;
         ctx.fireUserEventTriggered(event);
+    }
+
+    /** Whether the client has closed its sending side. It may still read, so requests that it sent before are served. */
+    boolean hasInputEnded() {
+        return inputEnded;
     }
 
     /** Whether bytes wait that the connection did not want when they came. */

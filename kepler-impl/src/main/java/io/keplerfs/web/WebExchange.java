@@ -3,11 +3,16 @@ package io.keplerfs.web;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.fatal.OutOfMemory;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,12 +53,12 @@ public abstract class WebExchange {
     boolean receiving;
 
     /** Whether the last byte of the request was read. Set by the event loop before the request is served. */
-    boolean requestEnded;
+    private boolean requestEnded;
 
-    long requestEndedNanos;
+    private long requestEndedNanos;
 
     /** Whether the headers of the response keep the connection open. Set together with them. */
-    boolean keptAlive;
+    private boolean keptAlive;
 
     protected WebExchange(HttpConnection connection, HttpRequest request) {
         this.connection = connection;
@@ -143,6 +148,41 @@ public abstract class WebExchange {
                 () -> server.budget.isRoomy() ? server.limits().pipeBytes() : GatewayLimits.SMALL_PIECE_BYTES,
                 connection::roomAgain,
                 server.workers()::goOn);
+    }
+
+    void endRequest() {
+        requestEndedNanos = server.nanoTime();
+        requestEnded = true;
+    }
+
+    boolean hasRequestEnded() {
+        return requestEnded;
+    }
+
+    boolean isKeptAlive() {
+        return keptAlive;
+    }
+
+    /** Adds the headers that every response has, and returns status and headers. */
+    public HttpResponse responseHead(Reply reply) {
+        if (requestEnded) {
+            server.traffic.answered(server.nanoTime() - requestEndedNanos);
+        }
+        boolean hasLength = reply.contentLength() != Reply.ENDLESS;
+        keptAlive = hasLength && requestEnded && !server.isClosing() && HttpUtil.isKeepAlive(request);
+        reply.headers().set(HttpHeaderNames.DATE, server.date());
+        if (hasLength
+                && reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
+                && reply.status().code() != HttpResponseStatus.NOT_MODIFIED.code()) {
+            reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.contentLength());
+        }
+        if (!keptAlive) {
+            reply.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+        } else if (!request.protocolVersion().isKeepAliveDefault()) {
+            reply.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
+        }
+        addHeaders(reply.headers());
+        return new DefaultHttpResponse(HttpVersion.HTTP_1_1, reply.status(), reply.headers());
     }
 
     /** Sends the response at once. If a part of the body is unread, the connection closes after it. */
