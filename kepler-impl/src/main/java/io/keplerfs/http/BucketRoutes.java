@@ -12,9 +12,9 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.Caller;
 import io.keplerfs.admin.Right;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.RefusedRequestException;
 import io.keplerfs.web.Reply;
-import io.keplerfs.web.WebExchange;
 import io.keplerfs.wire.NotesJson;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -51,7 +51,7 @@ record BucketRoutes(KeplerCluster cluster) {
         exchange.then(
                 cluster.bucketInfoAsync(target.bucket())
                         .thenApply(BucketInfo::settings)
-                        .exceptionallyCompose(failure -> WebExchange.unwrap(failure) instanceof NotFoundException
+                        .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
                                 ? completedFuture(BucketSettings.DEFAULTS)
                                 : failedFuture(failure)),
                 settings -> {

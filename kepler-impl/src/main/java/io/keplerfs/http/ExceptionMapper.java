@@ -8,11 +8,12 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.WebExchange;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,7 @@ final class ExceptionMapper {
 
     /** @param call method and path of the request, for the log */
     Problem problem(String call, Throwable failure) {
-        Throwable outcome = WebExchange.unwrap(failure);
+        Throwable outcome = Objects.requireNonNull(CompletionFailures.unwrap(failure));
         if (outcome instanceof RefusedRequestException refusal) {
             return refusal.problem();
         } else if (outcome instanceof KeplerException known) {

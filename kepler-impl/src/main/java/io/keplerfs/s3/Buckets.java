@@ -6,8 +6,8 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.User;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.Reply;
-import io.keplerfs.web.WebExchange;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -106,7 +106,7 @@ final class Buckets {
                 .cluster
                 .deleteBucketAsync(call.request().bucket())
                 .exceptionallyCompose(failure -> failedFuture(
-                        WebExchange.unwrap(failure) instanceof PreconditionFailedException
+                        CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
                                 ? S3Error.BUCKET_NOT_EMPTY.because(
                                         "the bucket has objects, older versions or delete markers")
                                 : failure));

@@ -8,9 +8,10 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.Problem;
 import io.keplerfs.web.RefusedRequestException;
-import io.keplerfs.web.WebExchange;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -27,7 +28,7 @@ final class Failures {
                 return Optional.of(refusal);
             }
         }
-        Throwable outcome = WebExchange.unwrap(failure);
+        Throwable outcome = Objects.requireNonNull(CompletionFailures.unwrap(failure));
         if (outcome instanceof RefusedRequestException refused) {
             return Optional.of(explain(refused.problem()));
         } else if (outcome instanceof UnavailableException unavailable) {
@@ -87,7 +88,7 @@ final class Failures {
     static <T, E extends Throwable> Function<Throwable, CompletableFuture<T>> on(
             Class<E> type, Function<E, CompletableFuture<T>> reaction) {
         return failure -> {
-            Throwable outcome = WebExchange.unwrap(failure);
+            Throwable outcome = CompletionFailures.unwrap(failure);
             return type.isInstance(outcome) ? reaction.apply(type.cast(outcome)) : failedFuture(failure);
         };
     }

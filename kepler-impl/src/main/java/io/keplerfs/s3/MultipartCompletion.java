@@ -9,8 +9,8 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.Reply;
-import io.keplerfs.web.WebExchange;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +58,7 @@ final class MultipartCompletion {
 
     /** The upload is still open, so what is missing is the object. */
     private Throwable explain(Throwable failure) {
-        return WebExchange.unwrap(failure) instanceof NotFoundException && conditions.onlyIfPresent()
+        return CompletionFailures.unwrap(failure) instanceof NotFoundException && conditions.onlyIfPresent()
                 ? Writes.nothingToMatch()
                 : failure;
     }

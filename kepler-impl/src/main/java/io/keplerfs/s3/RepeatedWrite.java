@@ -6,8 +6,8 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.web.WebExchange;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -43,7 +43,7 @@ record RepeatedWrite<T>(
 
     CompletableFuture<T> after(CompletableFuture<T> first) {
         return first.exceptionallyCompose(
-                failure -> WebExchange.unwrap(failure) instanceof IndeterminateException unknown
+                failure -> CompletionFailures.unwrap(failure) instanceof IndeterminateException unknown
                         ? repeat(unknown, nanoClock.getAsLong() + PATIENCE.toNanos())
                         : failedFuture(failure));
     }
@@ -52,7 +52,7 @@ record RepeatedWrite<T>(
         CompletableFuture<VersionId> paused = new CompletableFuture<>();
         var unused = timer.schedule(() -> paused.complete(unknown.version()), PAUSE.toNanos(), TimeUnit.NANOSECONDS);
         return paused.thenCompose(again).exceptionallyCompose(failure -> {
-            Throwable outcome = WebExchange.unwrap(failure);
+            Throwable outcome = CompletionFailures.unwrap(failure);
             // A retry that has reached nobody says nothing about the first attempt.
             if (!(outcome instanceof IndeterminateException || outcome instanceof UnavailableException)) {
                 return failedFuture(outcome);

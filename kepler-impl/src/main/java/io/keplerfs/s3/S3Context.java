@@ -9,9 +9,9 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.Users;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.values.S3Options;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.web.WebExchange;
 import io.keplerfs.web.WebServer;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +78,7 @@ final class S3Context {
     /** Fails with NoSuchBucket, also for a name that no bucket can have. */
     CompletableFuture<BucketInfo> findBucket(String name) {
         return cluster.bucketInfoAsync(name).exceptionallyCompose(failure -> {
-            Throwable outcome = WebExchange.unwrap(failure);
+            Throwable outcome = CompletionFailures.unwrap(failure);
             boolean missing = outcome instanceof NotFoundException || outcome instanceof InvalidRequestException;
             return failedFuture(missing ? S3Error.NO_SUCH_BUCKET.because("the bucket does not exist") : outcome);
         });

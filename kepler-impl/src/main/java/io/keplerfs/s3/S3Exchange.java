@@ -3,6 +3,7 @@ package io.keplerfs.s3;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.loop.CompletionFailures;
 import io.keplerfs.web.BodyParts;
 import io.keplerfs.web.BodyPipe;
 import io.keplerfs.web.ByteRange;
@@ -141,7 +142,7 @@ final class S3Exchange extends WebExchange {
     @Override
     protected void answerFailure(Throwable failure) {
         S3Request request = parsed;
-        if (request != null && unwrap(failure) instanceof NotFoundException) {
+        if (request != null && CompletionFailures.unwrap(failure) instanceof NotFoundException) {
             // The store does not say whether the bucket was deleted meanwhile.
             then(context.findBucket(request.bucket()), bucket -> answerAfterBody(replyTo(failure)));
         } else {
@@ -156,7 +157,7 @@ final class S3Exchange extends WebExchange {
     /** The error for a failure, also for one that does not end the request. An unexpected one is logged. */
     S3Exception explain(Throwable failure) {
         S3Request request = parsed;
-        if (request != null && unwrap(failure) instanceof NotFoundException) {
+        if (request != null && CompletionFailures.unwrap(failure) instanceof NotFoundException) {
             return Failures.missing(request);
         }
         return Failures.explain(failure).orElseGet(() -> internal(failure));
@@ -169,7 +170,7 @@ final class S3Exchange extends WebExchange {
 
     /** The details are for operators, so the client gets only the id of the line in the log. */
     private S3Exception internal(Throwable failure) {
-        log.error("{} failed unexpectedly (request id {})", this, id, unwrap(failure));
+        log.error("{} failed unexpectedly (request id {})", this, id, CompletionFailures.unwrap(failure));
         return S3Error.INTERNAL_ERROR.because(
                 "node " + node() + " failed unexpectedly. Its log has the cause under " + id);
     }

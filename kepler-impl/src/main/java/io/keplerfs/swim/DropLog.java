@@ -1,9 +1,11 @@
 package io.keplerfs.swim;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.common.collect.Maps;
+import io.keplerfs.loop.LogLimit;
 import java.time.Duration;
-import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,18 +30,13 @@ final class DropLog {
     }
 
     private static final Logger log = LoggerFactory.getLogger(DropLog.class);
-    private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final TrafficCounters counters;
-    private final LongSupplier nanoClock;
-
-    /** When each reason may be logged again. */
-    @GuardedBy("this")
-    private final Map<Reason, Long> quietUntil = new EnumMap<>(Reason.class);
+    private final Map<Reason, LogLimit> limits;
 
     DropLog(TrafficCounters counters, LongSupplier nanoClock) {
         this.counters = counters;
-        this.nanoClock = nanoClock;
+        this.limits = Maps.toMap(List.of(Reason.values()), reason -> new LogLimit(1, Duration.ofMinutes(1), nanoClock));
     }
 
     /**
@@ -48,7 +45,7 @@ final class DropLog {
      */
     void count(Reason reason, Object from, String detail) {
         counters.of(reason).increment();
-        if (!mayLog(reason)) {
+        if (Objects.requireNonNull(limits.get(reason)).take().isEmpty()) {
             return;
         }
         if (reason == Reason.BROKEN_SEAL) {
@@ -60,14 +57,5 @@ final class DropLog {
         } else {
             log.info("gossip from {} was dropped ({}): {}", from, reason, detail);
         }
-    }
-
-    private synchronized boolean mayLog(Reason reason) {
-        long now = nanoClock.getAsLong();
-        if (now - quietUntil.getOrDefault(reason, now) < 0) {
-            return false;
-        }
-        quietUntil.put(reason, now + INTERVAL_NANOS);
-        return true;
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.tcp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.lobby.Lobby;
+import io.keplerfs.loop.LogLimit;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.wire.MalformedMessageException;
 import java.io.EOFException;
@@ -10,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /** Greets the callers at the transfer port of this node. A caller waits in the {@link Lobby} until its opening has earned it a thread. */
 final class ConnectionAcceptor implements Lobby.Protocol {
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(ConnectionAcceptor.class);
 
     /** Each caller behind the lobby costs one thread and 200 KiB until its greeting is over. */
@@ -56,8 +59,8 @@ final class ConnectionAcceptor implements Lobby.Protocol {
         this.lobby = lobby;
         handshake = context.newHandshake();
         unproven = new UnprovenConnections(context, MAX_UNPROVEN);
-        refusalLog = new LogLimit(context.nanoClock());
-        errorLog = new LogLimit(context.nanoClock());
+        refusalLog = new LogLimit(1, LOG_INTERVAL, context.nanoClock());
+        errorLog = new LogLimit(1, LOG_INTERVAL, context.nanoClock());
     }
 
     /**

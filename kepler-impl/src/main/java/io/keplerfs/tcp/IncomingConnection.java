@@ -2,6 +2,7 @@ package io.keplerfs.tcp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.fatal.OutOfMemory;
+import io.keplerfs.loop.LogLimit;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;

@@ -1,16 +1,20 @@
 package io.keplerfs.web;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import com.google.gson.JsonObject;
+import io.keplerfs.loop.LogLimit;
+import java.time.Duration;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,8 +38,7 @@ public final class AuditWriter {
     private final WebOptions options;
 
     /** By kind of line and id of the key, so that no caller hides another. Strangers share the empty id. */
-    private final LoadingCache<String, Limit> limits =
-            CacheBuilder.newBuilder().maximumSize(20_000).build(CacheLoader.from(Limit::new));
+    private final LoadingCache<String, LogLimit> limits;
 
     /**
      * @param keyId id of the key that the caller has proved. Empty for a stranger
@@ -45,6 +48,11 @@ public final class AuditWriter {
 
     AuditWriter(WebOptions options) {
         this.options = options;
+        LongSupplier wholeSeconds =
+                () -> SECONDS.toNanos(NANOSECONDS.toSeconds(options.nanoClock().getAsLong()));
+        this.limits = CacheBuilder.newBuilder()
+                .maximumSize(20_000)
+                .build(CacheLoader.from(() -> new LogLimit(LINES_PER_SECOND, Duration.ofSeconds(1), wholeSeconds)));
     }
 
     /** @param details adds what the request has asked for */
@@ -70,32 +78,12 @@ public final class AuditWriter {
 
     /** Writes the line unless this key has had too many of this kind within the last second. */
     public void writeLimited(String kind, WebExchange exchange, Who who, Consumer<JsonObject> details) {
-        long second = TimeUnit.NANOSECONDS.toSeconds(options.nanoClock().getAsLong());
         limits.getUnchecked(kind + " " + who.keyId())
-                .take(second)
+                .take()
                 .ifPresent(leftOut -> write(exchange, who, details.andThen(line -> {
                     if (leftOut > 0) {
                         line.addProperty("leftOut", leftOut);
                     }
                 })));
-    }
-
-    private static final class Limit {
-        private long second;
-        private int written;
-        private long leftOut;
-
-        /** Returns how many lines were left out before this one. Empty if this one must be left out too. */
-        synchronized OptionalLong take(long now) {
-            written = now == second ? written + 1 : 1;
-            second = now;
-            if (written > LINES_PER_SECOND) {
-                leftOut++;
-                return OptionalLong.empty();
-            }
-            OptionalLong before = OptionalLong.of(leftOut);
-            leftOut = 0;
-            return before;
-        }
     }
 }

@@ -13,13 +13,10 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -243,15 +240,6 @@ public abstract class WebExchange {
             return;
         }
         answerFailure(failure);
-    }
-
-    /** The failure inside the wrappers of futures and streams. */
-    public static Throwable unwrap(Throwable failure) {
-        Throwable cause = failure.getCause();
-        boolean wrapper = failure instanceof CompletionException
-                || failure instanceof ExecutionException
-                || failure instanceof UncheckedIOException;
-        return wrapper && cause != null ? unwrap(cause) : failure;
     }
 
     /**

@@ -76,8 +76,8 @@ class LayersTest {
         layers.put("ring", List.of("wire"));
         layers.put("rpc", List.of("loop", "wire"));
         List<String> pure = List.of("loop", "wire", "ring", "rpc");
-        layers.put("swim", List.of("wire", "lobby"));
-        layers.put("tcp", List.of("wire", "lobby", "tls"));
+        layers.put("swim", List.of("loop", "wire", "lobby"));
+        layers.put("tcp", List.of("loop", "wire", "lobby", "tls"));
         layers.put("disk", List.of("wire"));
         layers.put("memory", List.of("wire"));
         layers.put("json", List.of("wire"));
@@ -88,9 +88,9 @@ class LayersTest {
         layers.put("replication", with(pure, "register", "view"));
         layers.put("repair", with(pure, "register", "view", "replication", "monitor"));
         layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
-        layers.put("web", List.of("wire", "monitor"));
-        layers.put("http", List.of("web", "access", "json", "wire", "monitor"));
-        layers.put("s3", List.of("web", "access", "policy", "wire"));
+        layers.put("web", List.of("loop", "wire", "monitor"));
+        layers.put("http", List.of("loop", "web", "access", "json", "wire", "monitor"));
+        layers.put("s3", List.of("loop", "web", "access", "policy", "wire"));
         layers.put("client", List.of("access", "json", "wire", "listen", "tls"));
         layers.put("spring", List.of("node", "micrometer", "wire"));
         return layers;

@@ -1,4 +1,4 @@
-package io.keplerfs.tcp;
+package io.keplerfs.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ class LogLimitTest {
     @Test
     void oneLineIsLoggedPerIntervalAndTheNextCountsWhatWasLeftOut() {
         AtomicLong clock = new AtomicLong(-5);
-        LogLimit limit = new LogLimit(clock::get);
+        LogLimit limit = new LogLimit(1, Duration.ofSeconds(10), clock::get);
 
         assertThat(limit.line("first")).isEqualTo("first");
         assertThat(limit.line("second")).isEmpty();
@@ -18,5 +18,20 @@ class LogLimitTest {
         clock.addAndGet(Duration.ofSeconds(10).toNanos());
         assertThat(limit.line("fourth")).startsWith("fourth").contains("2");
         assertThat(limit.line("fifth")).isEmpty();
+    }
+
+    @Test
+    void eachIntervalHasRoomForTheSameNumberOfLines() {
+        AtomicLong clock = new AtomicLong();
+        LogLimit limit = new LogLimit(2, Duration.ofNanos(100), clock::get);
+
+        assertThat(limit.take()).hasValue(0);
+        clock.set(99);
+        assertThat(limit.take()).hasValue(0);
+        assertThat(limit.take()).isEmpty();
+        clock.set(100);
+        assertThat(limit.take()).hasValue(1);
+        assertThat(limit.take()).hasValue(0);
+        assertThat(limit.take()).isEmpty();
     }
 }
