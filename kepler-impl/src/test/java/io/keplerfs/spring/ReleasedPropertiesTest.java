@@ -1,0 +1,85 @@
+package io.keplerfs.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Throwables;
+import com.google.common.io.Resources;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.Released;
+import java.io.IOException;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+
+/** Each property that was released must still be read. A name in the metadata is not enough. */
+class ReleasedPropertiesTest {
+    private static final String LIST = "spring-properties";
+    private static final String PROBLEMS = "kepler.web.problems";
+    private static final String HEALTH = "management.health.kepler.enabled";
+    private static final Set<String> OF_CLIENTS = Set.of("kepler.urls", "kepler.key", "kepler.ca-file");
+
+    @Test
+    void theMetadataHasTheRecordedProperties() throws IOException {
+        List<String> names = new ArrayList<>();
+        for (URL file : Collections.list(
+                getClass().getClassLoader().getResources("META-INF/spring-configuration-metadata.json"))) {
+            for (JsonElement property : JsonParser.parseString(Resources.toString(file, UTF_8))
+                    .getAsJsonObject()
+                    .getAsJsonArray("properties")) {
+                names.add(property.getAsJsonObject().get("name").getAsString());
+            }
+        }
+
+        Released.check(
+                LIST, names.stream().filter(name -> name.contains("kepler")).toList());
+    }
+
+    static Stream<String> properties() {
+        return Released.names(LIST).stream().filter(name -> !name.equals(PROBLEMS) && !name.equals(HEALTH));
+    }
+
+    /** Only code that reads a property can notice that its placeholder is not set. */
+    @ParameterizedTest
+    @MethodSource("properties")
+    void anApplicationReadsTheProperty(String property) {
+        Applications.inMemory()
+                .withPropertyValues(
+                        OF_CLIENTS.contains(property)
+                                ? new String[] {"kepler.mode=client", "kepler.urls=http://127.0.0.1:1"}
+                                : new String[0])
+                .withPropertyValues(property + "=${NOT_SET}")
+                .run(application -> {
+                    assertThat(application).hasFailed();
+                    assertThat(Throwables.getStackTraceAsString(application.getStartupFailure()))
+                            .contains(property + " is invalid");
+                });
+    }
+
+    @Test
+    void twoPropertiesTurnBeansOff() {
+        WebApplicationContextRunner web = new WebApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(KeplerAutoConfiguration.class))
+                .withBean(KeplerOptionsCustomizer.class, () -> Applications.joining(InMemoryNetwork.create()));
+
+        web.withPropertyValues(PROBLEMS + "=false")
+                .run(application -> assertThat(application)
+                        .doesNotHaveBean(KeplerExceptionHandler.ForServlets.class)
+                        .hasBean("keplerHealthIndicator"));
+        web.withPropertyValues(HEALTH + "=false")
+                .run(application -> assertThat(application)
+                        .doesNotHaveBean(HealthIndicator.class)
+                        .hasSingleBean(KeplerExceptionHandler.ForServlets.class));
+    }
+}
