@@ -1,0 +1,362 @@
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.Conflict;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
+import io.keplerfs.values.MemberState;
+import java.io.Writer;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Wrote cluster-eb7be69e.zip with the kepler.jar of that commit: three data directories, the key file of S3, and written.properties
+ * with the ids that the cluster chose. The clock was set back to 2020, so the test sees the same in every year.
+ * wall-clock.c is in the tests of kepler-examples.
+ *
+ * <pre>
+ * gcc -shared -fPIC -o wall-clock.so wall-clock.c
+ * perl -e 'print pack "q", 1590000000 - time' > cluster.clock
+ * javac -cp kepler.jar -d . MakeReleasedCluster.java
+ * DATA_DIR=cluster LD_PRELOAD=./wall-clock.so java -cp kepler.jar:. MakeReleasedCluster cluster
+ * (cd cluster; zip -9 -X -r ../cluster-eb7be69e.zip . -x '*&#47;tmp/*?' '*-shm')
+ * </pre>
+ */
+public final class MakeReleasedCluster {
+    static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
+    static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");
+    static final String SECRET_OF_ANN = "the-secret-key-of-ann";
+    static final String SSE = "x-amz-server-side-encryption";
+    static final List<String> LABELS = List.of("a", "b", "c");
+    static final Map<String, KeplerNode> RUNNING = new TreeMap<>();
+    static final Properties WRITTEN = new Properties();
+    static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    static Path home;
+
+    public static void main(String[] args) {
+        home = Path.of(args[0]);
+        try {
+            write();
+        } catch (Exception failed) {
+            failed.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        }
+        // Ends b and c as a kill does, so that meta.db lacks the last writes.
+        Runtime.getRuntime().halt(0);
+    }
+
+    static void write() throws Exception {
+        Path keys = Files.createDirectory(home).resolve("s3.keys");
+        Files.write(keys, List.of("default " + base64(content(1, 32)), "payroll " + base64(content(2, 32))));
+        Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
+        start("a", "b", "c");
+        accessKeys();
+        versions();
+        holds();
+        parts();
+        partsOverS3();
+        encrypted();
+        conflicts();
+        try (Writer out = Files.newBufferedWriter(home.resolve("written.properties"))) {
+            WRITTEN.store(out, null);
+        }
+        Bucket last = cluster().createBucket("last");
+        last.put("only in the log: chunks", content(90, 70_000));
+        last.put("only in the log: inline", content(91, 900));
+    }
+
+    static void accessKeys() throws Exception {
+        AccessKeys keys = ClusterAdmin.of(cluster()).accessKeys();
+        keys.importKey(
+                "ann-key",
+                SECRET_OF_ANN,
+                AccessKeyOptions.named("ann")
+                        .withRights(Rights.NONE.with(Right.BUCKETS, Rights.EVERY_BUCKET))
+                        .withUser(new User("ann", "Ann", Optional.of("ann@example.com"))));
+        AccessKeyOptions reads = AccessKeyOptions.named("reader").withRights(Rights.NONE.with(Right.READ, "vers*"));
+        AccessKeys.Created reader = keys.create(reads.withExpiresAt(FAR));
+        WRITTEN.put("reader.id", reader.key().id());
+        WRITTEN.put("reader.secret", reader.secret());
+        keys.importKey("disabled-key", "the-secret-key-of-disabled", reads.withDisabled(true));
+        keys.importKey("removed-key", "the-secret-key-of-removed", reads);
+        keys.remove("removed-key");
+    }
+
+    static void versions() throws Exception {
+        Bucket bucket = cluster().createBucket("versions");
+        remember("unversioned", bucket.put("marked", content(10, 100)));
+        cluster().changeBucket("versions", settings -> settings.withVersioning(BucketSettings.Versioning.ON));
+        remember("marked", bucket.put("marked", content(11, 70_000)));
+        bucket.delete("marked");
+        for (int i = 0; i < 10; i++) {
+            PutOptions described = PutOptions.defaults()
+                    .withContentType("text/x-paged")
+                    .withMetadata("number", "" + i);
+            remember("paged." + i, bucket.put("paged", content(20 + i, i == 1 ? 70_000 : 12_000), described));
+            if (i == 2) {
+                bucket.delete("paged");
+            }
+        }
+        until("older versions are in a page", () -> {
+            try (Stream<Path> files = Files.walk(home.resolve("a/chunks"))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    if (Files.readString(file, ISO_8859_1).contains("text/x-paged")) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        });
+    }
+
+    static void holds() throws Exception {
+        cluster().createBucket(
+                "holds",
+                BucketSettings.DEFAULTS
+                        .withVersioning(BucketSettings.Versioning.ON)
+                        .withHolds());
+        Map<String, Hold> holds = Map.of(
+                "legal", Hold.NONE.withLegal(true),
+                "governance", Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, FAR),
+                "compliance", Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, FAR),
+                "over", Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.parse("2021-01-01T00:00:00Z")));
+        for (String key : holds.keySet()) {
+            PutOptions held = PutOptions.defaults().withNotes(Notes.NONE.withHold(holds.get(key)));
+            remember(key, cluster().bucket("holds").put(key, content(30, 300), held));
+        }
+    }
+
+    static void parts() throws Exception {
+        Bucket bucket = cluster().createBucket("parts");
+        for (String key : List.of("completed", "open")) {
+            PartUpload upload = bucket.beginParts(
+                    key, PutOptions.defaults().withContentType("text/x-parts").withoutExpiry());
+            upload.put(1, content(40, 70_000));
+            upload.put(2, content(key.equals("open") ? 41 : 42, 500));
+            if (key.equals("open")) {
+                WRITTEN.put("open", upload.id());
+            } else {
+                remember(key, upload.complete(PutOptions.defaults()));
+            }
+        }
+    }
+
+    /** The first part has the least size that S3 allows. Its chunks are equal, so it takes little room. */
+    static void partsOverS3() throws Exception {
+        s3("PUT", "s3-parts", new byte[0]);
+        complete("s3-parts/completed", upload("s3-parts/completed", List.of(new byte[5 << 20], content(50, 600))));
+        upload("s3-parts/open", List.of(content(51, 17_000)), SSE, "AES256");
+    }
+
+    static void encrypted() throws Exception {
+        s3("PUT", "encrypted", new byte[0]);
+        put("encrypted/sse-s3", content(60, 17_000), SSE, "AES256", "x-amz-tagging", "kind=secret");
+        put("encrypted/sse-kms", content(61, 700), SSE, "aws:kms", SSE + "-aws-kms-key-id", "payroll");
+        byte[] key = content(3, 32);
+        put(
+                "encrypted/sse-c",
+                content(62, 17_000),
+                SSE + "-customer-algorithm",
+                "AES256",
+                SSE + "-customer-key",
+                base64(key),
+                SSE + "-customer-key-md5",
+                base64(MessageDigest.getInstance("MD5").digest(key)));
+        complete("encrypted/parts", upload("encrypted/parts", List.of(content(63, 800)), SSE, "AES256"));
+    }
+
+    static void conflicts() throws Exception {
+        cluster().createBucket("conflicts");
+        writeOnBothSides("found", 70, 70_000);
+        start("a");
+        until("there is a conflict", () -> !conflictList().isEmpty());
+        remember("found.loser", conflictList().get(0).loser());
+        // Only node a has this fast write, and nobody knows of the conflict yet.
+        writeOnBothSides("not found", 80, 800);
+    }
+
+    static List<Conflict> conflictList() throws Exception {
+        return cluster()
+                .bucket("conflicts")
+                .conflicts()
+                .listPage(ListOptions.prefix(""))
+                .conflicts();
+    }
+
+    /** Writes a key on node a alone, then on the others. Node a is down afterwards. */
+    static void writeOnBothSides(String key, int seed, int size) throws Exception {
+        cluster().bucket("conflicts").find(key);
+        stop("b", "c");
+        cluster().bucket("conflicts").put(key, content(seed, size), FAST);
+        // After a first delivery that failed, a fast write no longer counts as an ordinary put.
+        Thread.sleep(3_000);
+        stop("a");
+        start("b", "c");
+        remember(key, cluster().bucket("conflicts").put(key, content(seed + 1, size)));
+    }
+
+    /** Repeats after 251 bytes, so that it compresses well and a wrong offset shows. */
+    static byte[] content(int seed, int size) {
+        byte[] bytes = new byte[size];
+        for (int i = 0; i < size; i++) {
+            bytes[i] = (byte) (seed + i % 251);
+        }
+        return bytes;
+    }
+
+    static void remember(String name, FileInfo file) {
+        WRITTEN.put(name, file.version() + " " + file.etag() + " " + file.modifiedAt());
+    }
+
+    static void put(String path, byte[] body, String... headers) throws Exception {
+        WRITTEN.put(path, etag(s3("PUT", path, body, headers)));
+    }
+
+    /** Returns the document that completes the upload. */
+    static String upload(String path, List<byte[]> parts, String... headers) throws Exception {
+        String id = element("UploadId", s3("POST", path + "?uploads", new byte[0], headers));
+        WRITTEN.put(path + ".upload", id);
+        StringBuilder document = new StringBuilder("<CompleteMultipartUpload>");
+        for (int number = 1; number <= parts.size(); number++) {
+            String etag = etag(s3("PUT", path + "?partNumber=" + number + "&uploadId=" + id, parts.get(number - 1)));
+            WRITTEN.put(path + "." + number, etag);
+            document.append("<Part><PartNumber>" + number + "</PartNumber><ETag>" + etag + "</ETag></Part>");
+        }
+        return document + "</CompleteMultipartUpload>";
+    }
+
+    static void complete(String path, String document) throws Exception {
+        String target = path + "?uploadId=" + WRITTEN.get(path + ".upload");
+        WRITTEN.put(
+                path, element("ETag", s3("POST", target, document.getBytes(UTF_8))).replace("&quot;", "\""));
+    }
+
+    static String etag(HttpResponse<String> answer) {
+        return answer.headers().firstValue("ETag").orElseThrow();
+    }
+
+    static String element(String name, HttpResponse<String> answer) {
+        return answer.body().split("</?" + name + ">")[1];
+    }
+
+    /** Signs with Signature V2, which takes the fewest lines. */
+    static HttpResponse<String> s3(String method, String target, byte[] body, String... pairs) throws Exception {
+        Map<String, String> headers = new TreeMap<>();
+        headers.put("x-amz-date", DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC)));
+        for (int i = 0; i < pairs.length; i += 2) {
+            headers.put(pairs[i], pairs[i + 1]);
+        }
+        URI uri = RUNNING.get("a").s3Uri().orElseThrow().resolve("/" + target);
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(uri).method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+        StringBuilder signed = new StringBuilder(method + "\n\n\n\n");
+        headers.forEach((name, value) -> {
+            request.header(name, value);
+            signed.append(name + ":" + value + "\n");
+        });
+        Mac mac = Mac.getInstance("HmacSHA1");
+        mac.init(new SecretKeySpec(SECRET_OF_ANN.getBytes(UTF_8), "HmacSHA1"));
+        request.header("Authorization", "AWS ann-key:" + base64(mac.doFinal((signed + "/" + target).getBytes(UTF_8))));
+        HttpResponse<String> answer = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        if (answer.statusCode() != 200 || answer.body().contains("<Error>")) {
+            throw new IllegalStateException(method + " " + target + ": " + answer.body());
+        }
+        return answer;
+    }
+
+    static String base64(byte[] bytes) {
+        return Base64.getEncoder().encodeToString(bytes);
+    }
+
+    static KeplerCluster cluster() {
+        return RUNNING.values().iterator().next().cluster();
+    }
+
+    /** The nodes remember these ports. They are below the ports that other tests get from the system. */
+    static void start(String... labels) throws Exception {
+        for (String label : labels) {
+            int number = LABELS.indexOf(label);
+            RUNNING.put(
+                    label,
+                    KeplerNode.start(KeplerOptions.local(label, home.resolve(label))
+                            .gossipPort(23200 + number)
+                            .transferPort(23300 + number)
+                            .seeds(number == 0 ? List.of() : List.of("127.0.0.1:23200", "127.0.0.1:23201"))
+                            .clusterSecret("correct horse battery staple")
+                            .chunkSizeBytes(64 * 1024)
+                            .evictAfter(Duration.ofHours(1))
+                            .s3(s3 -> s3.withPort(0).withSignatureV2(true).withKeyFile(home.resolve("s3.keys")))
+                            .build()));
+        }
+        for (KeplerNode node : RUNNING.values()) {
+            until(
+                    node.label() + " sees " + RUNNING.keySet(),
+                    () -> node.awaitReady(Duration.ZERO)
+                            && node.cluster().status().settled()
+                            && node.cluster().members().stream()
+                                            .filter(member -> member.owner() && member.state() == MemberState.ALIVE)
+                                            .count()
+                                    == RUNNING.size());
+        }
+    }
+
+    static void stop(String... labels) {
+        for (String label : labels) {
+            RUNNING.remove(label).close();
+        }
+    }
+
+    static void until(String what, Callable<Boolean> condition) throws Exception {
+        Exception last = null;
+        for (int attempt = 0; attempt < 900; attempt++) {
+            try {
+                if (condition.call()) {
+                    System.out.println(what);
+                    return;
+                }
+            } catch (Exception notYet) {
+                last = notYet;
+            }
+            Thread.sleep(100);
+        }
+        throw new IllegalStateException("not in time: " + what, last);
+    }
+}
