@@ -57,7 +57,7 @@ final class Members {
      * Records a change of a member. The eviction of a dead member does not begin here: {@link io.keplerfs.view.ViewProposer}
      * polls the list of members twice a second and proposes a view without those that have been dead for long.
      */
-    private void changed(MemberInfo now) {
+    private void memberChanged(MemberInfo now) {
         MemberInfo earlier = known.put(now.id(), now);
         strangers.remove(now.id());
         store.write(tables -> {
@@ -104,7 +104,7 @@ final class Members {
 
         @Override
         public void memberChanged(MemberState before, MemberInfo now) {
-            members.changed(now);
+            members.memberChanged(now);
         }
 
         @Override
