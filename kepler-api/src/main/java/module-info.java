@@ -1,4 +1,5 @@
 /** The API of KeplerFS for applications, and three SPIs whose implementations an application can replace. */
+@SuppressWarnings("module") // the modules that get the settings are compiled after this one
 module io.keplerfs {
     requires static java.sql;
     requires static org.jspecify;
@@ -10,6 +11,9 @@ module io.keplerfs {
     exports io.keplerfs.jdbc;
     exports io.keplerfs.lock;
     exports io.keplerfs.nio;
+    exports io.keplerfs.settings to
+            io.keplerfs.cli,
+            io.keplerfs.impl;
     exports io.keplerfs.spi;
     exports io.keplerfs.values;
 

@@ -1,6 +1,7 @@
 package io.keplerfs;
 
-import io.keplerfs.spi.Keyring;
+import io.keplerfs.settings.Setting;
+import io.keplerfs.settings.Settings;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
@@ -10,13 +11,17 @@ import io.keplerfs.values.S3Options;
 import io.keplerfs.values.Secrets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,12 +32,12 @@ public final class KeplerOptions {
     /** A {@link Builder#httpPort} that turns the HTTP gateway off. */
     public static final int NO_HTTP = -1;
 
-    private static final int MEBIBYTE = 1 << 20;
-
     private final Builder values;
+    private final Map<Setting<?>, Object> settings;
 
     private KeplerOptions(Builder values) {
         this.values = values;
+        this.settings = values.settings;
     }
 
     /** Starts from the defaults: {@link Network#LAN}, and ports 3000, 4000 and 5000 on 127.0.0.1. */
@@ -85,17 +90,17 @@ public final class KeplerOptions {
 
     /** See {@link Builder#label}. */
     public String label() {
-        return values.label;
+        return Settings.LABEL.get(settings);
     }
 
     /** See {@link Builder#dataDirectory}. */
     public Path dataDirectory() {
-        return values.dataDirectory == null ? Path.of("data", values.label) : values.dataDirectory;
+        return Settings.DATA_DIRECTORY.get(settings);
     }
 
     /** See {@link Builder#seeds}. */
     public List<String> seeds() {
-        return values.seeds;
+        return Settings.SEEDS.get(settings);
     }
 
     /** See {@link Builder#seedProvider}. */
@@ -105,152 +110,157 @@ public final class KeplerOptions {
 
     /** See {@link Builder#foundAfter}. */
     public Duration foundAfter() {
-        return values.foundAfter;
+        return Settings.FOUND_AFTER.get(settings);
     }
 
     /** See {@link Builder#expectedNodes}. */
     public int expectedNodes() {
-        return values.expectedNodes;
+        return Settings.EXPECTED_NODES.get(settings);
     }
 
     /** See {@link Builder#bindHost}. */
     public String bindHost() {
-        return values.bindHost;
+        return Settings.BIND_HOST.get(settings);
     }
 
     /** See {@link Builder#advertiseHost}. */
     public String advertiseHost() {
-        return values.advertiseHost == null ? values.bindHost : values.advertiseHost;
+        return Settings.ADVERTISE_HOST.get(settings);
     }
 
     /** See {@link Builder#httpPort}. */
     public int httpPort() {
-        return values.httpPort;
+        return Settings.HTTP_PORT.get(settings);
     }
 
     /** See {@link Builder#httpTls}. Empty if the gateway speaks plain HTTP. */
     public Optional<TlsFiles> httpTls() {
-        return values.httpTls;
+        return Settings.HTTP_TLS_CERT
+                .find(settings)
+                .map(certificate -> new TlsFiles(certificate, Settings.HTTP_TLS_KEY.get(settings), Optional.empty()));
     }
 
     /** See {@link Builder#nodeTls}. Empty if the node needs no certificate files. */
     public Optional<TlsFiles> nodeTls() {
-        return values.nodeTls;
+        return Settings.NODE_TLS_CERT
+                .find(settings)
+                .map(certificate -> new TlsFiles(
+                        certificate, Settings.NODE_TLS_KEY.get(settings), Settings.NODE_TLS_CA.find(settings)));
     }
 
     /** See {@link Builder#gossipPort}. */
     public int gossipPort() {
-        return values.gossipPort;
+        return Settings.GOSSIP_PORT.get(settings);
     }
 
     /** See {@link Builder#transferPort}. */
     public int transferPort() {
-        return values.transferPort;
+        return Settings.TRANSFER_PORT.get(settings);
     }
 
     /** See {@link Builder#replicationFactor}. */
     public int replicationFactor() {
-        return values.replicationFactor;
+        return Settings.REPLICATION_FACTOR.get(settings);
     }
 
     /** See {@link Builder#chunkSizeBytes}. */
     public int chunkSizeBytes() {
-        return values.chunkSizeBytes;
+        return Settings.CHUNK_SIZE.get(settings);
     }
 
     /** See {@link Builder#inlineLimitBytes}. */
     public int inlineLimitBytes() {
-        return values.inlineLimitBytes;
+        return Settings.INLINE_LIMIT.get(settings);
     }
 
     /** See {@link Builder#rebalanceBytesPerSecond}. */
     public long rebalanceBytesPerSecond() {
-        return values.rebalanceBytesPerSecond;
+        return Settings.REBALANCE_BANDWIDTH.get(settings);
     }
 
     /** See {@link Builder#zone}. */
     public String zone() {
-        return values.zone;
+        return Settings.ZONE.get(settings);
     }
 
     /** See {@link Builder#weight}. */
     public int weight() {
-        return values.weight;
+        return Settings.WEIGHT.get(settings);
     }
 
     /** The secret that the node uses. See {@link Builder#clusterSecret}. */
     public Optional<String> clusterSecret() {
-        return values.clusterSecrets.stream().findFirst();
+        return clusterSecrets().stream().findFirst();
     }
 
     /** The secret that the node uses, and then others that it accepts. See {@link Builder#clusterSecrets}. */
     public List<String> clusterSecrets() {
-        return values.clusterSecrets;
+        return Settings.CLUSTER_SECRETS.get(settings);
     }
 
     /** See {@link Builder#allowInsecureNetwork}. */
     public boolean allowInsecureNetwork() {
-        return values.allowInsecureNetwork;
+        return Settings.INSECURE_NETWORK.get(settings);
     }
 
     /** See {@link Builder#httpAccess}. */
     public HttpAccess httpAccess() {
-        return values.httpAccess;
+        return Settings.HTTP_ACCESS.get(settings);
     }
 
     /** See {@link Builder#s3}. */
     public S3Options s3() {
-        return values.s3;
+        return Settings.S3.get(settings);
     }
 
     /** See {@link Builder#evictAfter}. */
     public Duration evictAfter() {
-        return values.evictAfter;
+        return Settings.EVICT_AFTER.get(settings);
     }
 
     /** See {@link Builder#replaceSameLabel}. */
     public boolean replaceSameLabel() {
-        return values.replaceSameLabel;
+        return Settings.REPLACE_SAME_LABEL.get(settings);
     }
 
     /** See {@link Builder#minimumOwners}. Empty if there must be as many as copies. */
     public OptionalInt minimumOwners() {
-        return values.minimumOwners;
+        return Settings.MINIMUM_OWNERS.find(settings).map(OptionalInt::of).orElse(OptionalInt.empty());
     }
 
     /** See {@link Builder#conflictRetention}. */
     public Duration conflictRetention() {
-        return values.conflictRetention;
+        return Settings.CONFLICT_RETENTION.get(settings);
     }
 
     /** See {@link Builder#collectAfter}. */
     public Duration collectAfter() {
-        return values.collectAfter;
+        return Settings.COLLECT_AFTER.get(settings);
     }
 
     /** See {@link Builder#trashRetention}. */
     public Duration trashRetention() {
-        return values.trashRetention;
+        return Settings.TRASH_RETENTION.get(settings);
     }
 
     /** See {@link Builder#fsync}. */
     public boolean fsync() {
-        return values.fsync;
+        return Settings.FSYNC.get(settings);
     }
 
     /** See {@link Builder#network}. */
     public Network network() {
-        return values.network;
+        return Settings.NETWORK.get(settings);
     }
 
     /** See {@link Builder#probeInterval}. */
     public Duration probeInterval() {
-        return values.probeInterval == null ? values.network.probeInterval() : values.probeInterval;
+        return Settings.PROBE_INTERVAL.get(settings);
     }
 
     /** See {@link Builder#probeTimeout}. */
     public Duration probeTimeout() {
-        return values.probeTimeout == null ? values.network.probeTimeout() : values.probeTimeout;
+        return Settings.PROBE_TIMEOUT.get(settings);
     }
 
     /** See {@link Builder#transport(Supplier)}. */
@@ -275,84 +285,29 @@ public final class KeplerOptions {
 
     /** True if only this machine can reach the node. */
     public boolean isLoopbackOnly() {
-        return Builder.isLoopback(bindHost());
+        return bindHost().matches("localhost|::1|\\[::1]|127\\.[0-9.]+");
     }
 
     /** Prints one option per line, as {@code name=value}, without the secret. */
     @Override
     public String toString() {
-        return String.join(
-                "\n",
-                "label=" + label(),
-                "dataDirectory=" + dataDirectory(),
-                "seeds=" + String.join(",", seeds()),
-                "foundAfter=" + foundAfter(),
-                "expectedNodes=" + expectedNodes(),
-                "bindHost=" + bindHost(),
-                "advertiseHost=" + advertiseHost(),
-                "httpPort=" + httpPort(),
-                "httpTls=" + httpTls().map(TlsFiles::toString).orElse("(none)"),
-                "nodeTls=" + nodeTls().map(TlsFiles::toString).orElse("(none)"),
-                "gossipPort=" + gossipPort(),
-                "transferPort=" + transferPort(),
-                "replicationFactor=" + replicationFactor(),
-                "chunkSizeBytes=" + chunkSizeBytes(),
-                "inlineLimitBytes=" + inlineLimitBytes(),
-                "rebalanceBytesPerSecond=" + rebalanceBytesPerSecond(),
-                "zone=" + zone(),
-                "weight=" + weight(),
-                "clusterSecret=" + (clusterSecret().isPresent() ? "(set)" : "(none)"),
-                "allowInsecureNetwork=" + allowInsecureNetwork(),
-                "httpAccess=" + httpAccess(),
-                "s3=" + s3(),
-                "evictAfter=" + evictAfter(),
-                "replaceSameLabel=" + replaceSameLabel(),
-                "minimumOwners="
-                        + (minimumOwners().isPresent() ? minimumOwners().getAsInt() : "(as many as copies)"),
-                "conflictRetention=" + conflictRetention(),
-                "collectAfter=" + collectAfter(),
-                "trashRetention=" + trashRetention(),
-                "fsync=" + fsync(),
-                "network=" + network(),
-                "probeInterval=" + probeInterval(),
-                "probeTimeout=" + probeTimeout());
+        Map<String, Object> lines = new LinkedHashMap<>();
+        for (Setting<?> setting : Settings.all()) {
+            setting.whole().find(settings).ifPresent(value -> lines.put(setting.option(), value));
+        }
+        lines.keySet().removeAll(List.of(Settings.CLUSTER_SECRETS.option(), Settings.STOP_DELAY.option()));
+        lines.put("clusterSecret", clusterSecret().isPresent() ? "(set)" : "(none)");
+        lines.put("seeds", String.join(",", seeds()));
+        lines.put("httpTls", httpTls().map(TlsFiles::toString).orElse("(none)"));
+        lines.put("nodeTls", nodeTls().map(TlsFiles::toString).orElse("(none)"));
+        lines.putIfAbsent("minimumOwners", "(as many as copies)");
+        return lines.entrySet().stream().map(Object::toString).collect(Collectors.joining("\n"));
     }
 
     /** Collects options. Each method throws an IllegalArgumentException for a value that can never work. */
     public static final class Builder {
-        private String label = "node";
-        private @Nullable Path dataDirectory;
-        private List<String> seeds = List.of();
+        private final Map<Setting<?>, Object> settings = new HashMap<>();
         private @Nullable SeedProvider seedProvider;
-        private Duration foundAfter = Duration.ofSeconds(30);
-        private int expectedNodes;
-        private String bindHost = "127.0.0.1";
-        private @Nullable String advertiseHost;
-        private int httpPort = 3000;
-        private Optional<TlsFiles> httpTls = Optional.empty();
-        private Optional<TlsFiles> nodeTls = Optional.empty();
-        private int gossipPort = 4000;
-        private int transferPort = 5000;
-        private int replicationFactor = 3;
-        private int chunkSizeBytes = 4 * MEBIBYTE;
-        private int inlineLimitBytes = 16 * 1024;
-        private long rebalanceBytesPerSecond = 50L * 1_000_000;
-        private String zone = "";
-        private int weight = 1;
-        private List<String> clusterSecrets = List.of();
-        private boolean allowInsecureNetwork;
-        private HttpAccess httpAccess = HttpAccess.DEFAULT;
-        private S3Options s3 = S3Options.DEFAULT;
-        private Duration evictAfter = Duration.ofMinutes(10);
-        private boolean replaceSameLabel = true;
-        private OptionalInt minimumOwners = OptionalInt.empty();
-        private Duration conflictRetention = Duration.ofDays(7);
-        private Duration collectAfter = Duration.ofHours(1);
-        private Duration trashRetention = Duration.ofDays(1);
-        private boolean fsync = true;
-        private Network network = Network.LAN;
-        private @Nullable Duration probeInterval;
-        private @Nullable Duration probeTimeout;
         private @Nullable Supplier<? extends Transport> transport;
         private @Nullable Supplier<? extends Membership> membership;
         private @Nullable Supplier<? extends Store> store;
@@ -365,18 +320,12 @@ public final class KeplerOptions {
          * data directory opens only with the label of its first start.
          */
         public Builder label(String value) {
-            if (!value.matches("[A-Za-z0-9._-]{1,63}")) {
-                throw new IllegalArgumentException(
-                        "label '" + value + "' is not allowed: 1 to 63 letters, digits, '.', '_' or '-'");
-            }
-            label = value;
-            return this;
+            return set(Settings.LABEL, value);
         }
 
         /** Sets the directory for all data of the node. It is created if missing. Default {@code data/<label>}. */
         public Builder dataDirectory(Path value) {
-            dataDirectory = value;
-            return this;
+            return set(Settings.DATA_DIRECTORY, value);
         }
 
         /**
@@ -390,15 +339,7 @@ public final class KeplerOptions {
 
         /** Sets the seeds from a list. See {@link #seeds(String...)}. */
         public Builder seeds(List<String> values) {
-            for (String seed : values) {
-                if (!seed.matches("[^,;/\\s]+:[0-9]{1,5}")) {
-                    throw new IllegalArgumentException("seed '" + seed + "' is not host:gossip_port");
-                }
-                requireRange(
-                        "port of seed " + seed, Integer.parseInt(seed.substring(seed.lastIndexOf(':') + 1)), 1, 65535);
-            }
-            seeds = List.copyOf(values);
-            return this;
+            return set(Settings.SEEDS, values);
         }
 
         /** Has the node ask this provider for its seeds, instead of having fixed {@link #seeds}. */
@@ -413,11 +354,7 @@ public final class KeplerOptions {
          * while a seed refuses the secret of this node.
          */
         public Builder foundAfter(Duration value) {
-            if (value.isNegative()) {
-                throw new IllegalArgumentException("foundAfter is " + value + ", it must not be negative");
-            }
-            foundAfter = value;
-            return this;
+            return set(Settings.FOUND_AFTER, value);
         }
 
         /**
@@ -426,8 +363,7 @@ public final class KeplerOptions {
          * cluster exists, so it can stay when the cluster grows or shrinks.
          */
         public Builder expectedNodes(int value) {
-            expectedNodes = requireRange("expectedNodes", value, 0, 1000);
-            return this;
+            return set(Settings.EXPECTED_NODES, value);
         }
 
         /**
@@ -435,8 +371,7 @@ public final class KeplerOptions {
          * {@link #clusterSecret} or {@link #allowInsecureNetwork}.
          */
         public Builder bindHost(String value) {
-            bindHost = value;
-            return this;
+            return set(Settings.BIND_HOST, value);
         }
 
         /**
@@ -444,8 +379,7 @@ public final class KeplerOptions {
          * 0.0.0.0 or ::, the node advertises the address of this machine on the default route.
          */
         public Builder advertiseHost(String value) {
-            advertiseHost = value;
-            return this;
+            return set(Settings.ADVERTISE_HOST, value);
         }
 
         /**
@@ -454,16 +388,14 @@ public final class KeplerOptions {
          * warning and starts without a gateway.
          */
         public Builder httpPort(int value) {
-            httpPort = requireRange("httpPort", value, NO_HTTP, 65535);
-            return this;
+            return set(Settings.HTTP_PORT, value);
         }
 
         /**
          * Makes the HTTP gateway speak only TLS, version 1.2 or 1.3. {@link TlsFiles} describes the files. Default plain HTTP.
          */
         public Builder httpTls(Path certificate, Path key) {
-            httpTls = Optional.of(new TlsFiles(certificate, key, Optional.empty()));
-            return this;
+            return set(Settings.HTTP_TLS_CERT, certificate).set(Settings.HTTP_TLS_KEY, key);
         }
 
         /**
@@ -472,20 +404,19 @@ public final class KeplerOptions {
          * certificates that they make themselves.
          */
         public Builder nodeTls(Path certificate, Path key, Path authorities) {
-            nodeTls = Optional.of(new TlsFiles(certificate, key, Optional.of(authorities)));
-            return this;
+            return set(Settings.NODE_TLS_CERT, certificate)
+                    .set(Settings.NODE_TLS_KEY, key)
+                    .set(Settings.NODE_TLS_CA, authorities);
         }
 
         /** Sets the port for gossip between nodes, UDP and TCP. Default 4000. 0 takes any free port. */
         public Builder gossipPort(int value) {
-            gossipPort = requireRange("gossipPort", value, 0, 65535);
-            return this;
+            return set(Settings.GOSSIP_PORT, value);
         }
 
         /** Sets the TCP port for all other messages between nodes. Default 5000. 0 takes any free port. */
         public Builder transferPort(int value) {
-            transferPort = requireRange("transferPort", value, 0, 65535);
-            return this;
+            return set(Settings.TRANSFER_PORT, value);
         }
 
         /**
@@ -493,11 +424,7 @@ public final class KeplerOptions {
          * is a long weekend and time to look. Use the same value on every node, because the shortest one counts.
          */
         public Builder conflictRetention(Duration value) {
-            if (value.isNegative() || value.isZero()) {
-                throw new IllegalArgumentException("conflictRetention is " + value + ", it must be positive");
-            }
-            conflictRetention = value;
-            return this;
+            return set(Settings.CONFLICT_RETENTION, value);
         }
 
         /**
@@ -506,8 +433,7 @@ public final class KeplerOptions {
          * the same value on every node.
          */
         public Builder collectAfter(Duration value) {
-            collectAfter = requireSecond("collectAfter", value);
-            return this;
+            return set(Settings.COLLECT_AFTER, value);
         }
 
         /**
@@ -515,8 +441,7 @@ public final class KeplerOptions {
          * overwritten version. When the disk is nearly full, chunks are deleted after 10 minutes.
          */
         public Builder trashRetention(Duration value) {
-            trashRetention = requireSecond("trashRetention", value);
-            return this;
+            return set(Settings.TRASH_RETENTION, value);
         }
 
         /**
@@ -524,8 +449,7 @@ public final class KeplerOptions {
          * that join take its value.
          */
         public Builder replicationFactor(int value) {
-            replicationFactor = requireRange("replicationFactor", value, 1, 7);
-            return this;
+            return set(Settings.REPLICATION_FACTOR, value);
         }
 
         /**
@@ -533,8 +457,7 @@ public final class KeplerOptions {
          * enough to keep several in memory.
          */
         public Builder chunkSizeBytes(int value) {
-            chunkSizeBytes = requireRange("chunkSizeBytes", value, 64 * 1024, 64 * MEBIBYTE);
-            return this;
+            return set(Settings.CHUNK_SIZE, value);
         }
 
         /**
@@ -542,8 +465,7 @@ public final class KeplerOptions {
          * fsync instead of three.
          */
         public Builder inlineLimitBytes(int value) {
-            inlineLimitBytes = requireRange("inlineLimitBytes", value, 0, 64 * 1024);
-            return this;
+            return set(Settings.INLINE_LIMIT, value);
         }
 
         /**
@@ -551,12 +473,7 @@ public final class KeplerOptions {
          * leaves room for calls. Allowed are 1 MB/s to 100 GB/s.
          */
         public Builder rebalanceBytesPerSecond(long value) {
-            if (value < 1_000_000 || value > 100_000_000_000L) {
-                throw new IllegalArgumentException("rebalanceBytesPerSecond is " + value
-                        + ", allowed are 1000000 (1 MB/s) to 100000000000 (100 GB/s)");
-            }
-            rebalanceBytesPerSecond = value;
-            return this;
+            return set(Settings.REBALANCE_BANDWIDTH, value);
         }
 
         /**
@@ -564,18 +481,12 @@ public final class KeplerOptions {
          * zones first. Default none.
          */
         public Builder zone(String value) {
-            if (value.length() > 63) {
-                throw new IllegalArgumentException(
-                        "zone has " + value.length() + " characters, at most 63 are allowed");
-            }
-            zone = value;
-            return this;
+            return set(Settings.ZONE, value);
         }
 
         /** Sets the share of data that the node gets relative to others, 1 to 100. Default 1. */
         public Builder weight(int value) {
-            weight = requireRange("weight", value, 1, 100);
-            return this;
+            return set(Settings.WEIGHT, value);
         }
 
         /**
@@ -584,7 +495,7 @@ public final class KeplerOptions {
          * cluster needs 20 characters or more. White space at its ends does not count. Default none.
          */
         public Builder clusterSecret(String value) {
-            return clusterSecrets(List.of(Objects.requireNonNull(value, "clusterSecret")));
+            return set(Settings.CLUSTER_SECRET, value);
         }
 
         /**
@@ -592,15 +503,7 @@ public final class KeplerOptions {
          * restarting one node after another. {@link io.keplerfs.admin.ClusterKeys} changes it without restarts.
          */
         public Builder clusterSecrets(List<String> values) {
-            List<String> secrets = values.stream().map(String::strip).toList();
-            for (String value : secrets) {
-                if (value.length() < Keyring.MIN_SECRET_CHARACTERS) {
-                    throw new IllegalArgumentException("the cluster secret is weak: "
-                            + Secrets.weakness(value).orElseThrow() + ". 'kepler keys new' prints a strong one");
-                }
-            }
-            clusterSecrets = new Keyring(secrets).secrets();
-            return this;
+            return set(Settings.CLUSTER_SECRETS, values);
         }
 
         /**
@@ -608,20 +511,17 @@ public final class KeplerOptions {
          * and delete all files, and add nodes. Default false.
          */
         public Builder allowInsecureNetwork(boolean value) {
-            allowInsecureNetwork = value;
-            return this;
+            return set(Settings.INSECURE_NETWORK, value);
         }
 
         /** Changes who may call the HTTP gateway, as in {@code httpAccess(access -> access.withPublicMetrics(true))}. */
         public Builder httpAccess(UnaryOperator<HttpAccess> change) {
-            httpAccess = change.apply(httpAccess);
-            return this;
+            return set(Settings.HTTP_ACCESS, change.apply(Settings.HTTP_ACCESS.get(settings)));
         }
 
         /** Changes the S3 endpoint, as in {@code s3(s3 -> s3.withPort(9000))}. Default off. It needs Netty, as the HTTP gateway does. */
         public Builder s3(UnaryOperator<S3Options> change) {
-            s3 = change.apply(s3);
-            return this;
+            return set(Settings.S3, change.apply(Settings.S3.get(settings)));
         }
 
         /**
@@ -630,11 +530,7 @@ public final class KeplerOptions {
          * than a reboot, so that a restart never moves data. Use the same on every node, because the shortest time counts.
          */
         public Builder evictAfter(Duration value) {
-            if (value.compareTo(Duration.ofSeconds(5)) < 0) {
-                throw new IllegalArgumentException("evictAfter is " + value + ", at least 5 s are needed");
-            }
-            evictAfter = value;
-            return this;
+            return set(Settings.EVICT_AFTER, value);
         }
 
         /**
@@ -644,8 +540,7 @@ public final class KeplerOptions {
          * same on every node.
          */
         public Builder replaceSameLabel(boolean value) {
-            replaceSameLabel = value;
-            return this;
+            return set(Settings.REPLACE_SAME_LABEL, value);
         }
 
         /**
@@ -654,8 +549,7 @@ public final class KeplerOptions {
          * one copy. The missing copies return with the next nodes that join. Use the same on every node.
          */
         public Builder minimumOwners(int value) {
-            minimumOwners = OptionalInt.of(requireRange("minimumOwners", value, 1, 7));
-            return this;
+            return set(Settings.MINIMUM_OWNERS, value);
         }
 
         /**
@@ -663,8 +557,7 @@ public final class KeplerOptions {
          * temporary data. Default true.
          */
         public Builder fsync(boolean value) {
-            fsync = value;
-            return this;
+            return set(Settings.FSYNC, value);
         }
 
         /**
@@ -672,8 +565,7 @@ public final class KeplerOptions {
          * same on every node.
          */
         public Builder network(Network value) {
-            network = value;
-            return this;
+            return set(Settings.NETWORK, value);
         }
 
         /**
@@ -681,8 +573,7 @@ public final class KeplerOptions {
          * as in {@link #network}.
          */
         public Builder probeInterval(Duration value) {
-            probeInterval = value;
-            return this;
+            return set(Settings.PROBE_INTERVAL, value);
         }
 
         /**
@@ -690,8 +581,7 @@ public final class KeplerOptions {
          * {@link #network}.
          */
         public Builder probeTimeout(Duration value) {
-            probeTimeout = value;
-            return this;
+            return set(Settings.PROBE_TIMEOUT, value);
         }
 
         /** Replaces TCP between nodes. Each start of a node makes one transport, and closes it at the end. */
@@ -742,108 +632,69 @@ public final class KeplerOptions {
         }
 
         /**
+         * Lets the daemon and the integration with Spring set what they have read. This is no API.
+         *
+         * @hidden
+         */
+        @SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a method
+        public <T> Builder set(Setting<T> setting, T value) {
+            setting.set(settings, value);
+            return this;
+        }
+
+        /**
          * Builds the options.
          *
          * @throws IllegalArgumentException if two options contradict each other
          */
         public KeplerOptions build() {
-            checkAccess();
-            if (seedProvider != null && !seeds.isEmpty()) {
+            KeplerOptions options = new KeplerOptions(copy());
+            checkAccess(options);
+            if (seedProvider != null && !options.seeds().isEmpty()) {
                 throw new IllegalArgumentException("seeds and seedProvider are both set. Set one of them");
             }
-            if (nodeTls.isPresent() && clusterSecrets.isEmpty()) {
+            if (options.nodeTls().isPresent() && options.clusterSecrets().isEmpty()) {
                 throw new IllegalArgumentException(
                         "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
                                 + "Set one (CLUSTER_SECRET, clusterSecret)");
             }
-            KeplerOptions options = new KeplerOptions(copy());
             Duration wait = options.probeTimeout();
             if (wait.isNegative() || wait.isZero() || wait.compareTo(options.probeInterval()) >= 0) {
                 throw new IllegalArgumentException(
                         "probeTimeout is " + wait + ", it must be above zero and below probeInterval "
                                 + options.probeInterval() + ", so that other nodes can probe in time");
             }
-            if (minimumOwners.orElse(1) > replicationFactor) {
-                throw new IllegalArgumentException("minimumOwners is " + minimumOwners.getAsInt()
-                        + ", it must not exceed the replicationFactor " + replicationFactor);
+            if (options.minimumOwners().orElse(1) > options.replicationFactor()) {
+                throw new IllegalArgumentException(
+                        "minimumOwners is " + options.minimumOwners().getAsInt()
+                                + ", it must not exceed the replicationFactor " + options.replicationFactor());
             }
             return options;
         }
 
-        private void checkAccess() {
-            boolean mustBeClosed = !isLoopback(bindHost) && !allowInsecureNetwork;
-            if (mustBeClosed && clusterSecrets.isEmpty()) {
-                throw new IllegalArgumentException("bindHost '" + bindHost
+        private static void checkAccess(KeplerOptions options) {
+            Optional<HttpAccess.Auth> auth = options.httpAccess().auth();
+            boolean mustBeClosed = !options.isLoopbackOnly() && !options.allowInsecureNetwork();
+            if (mustBeClosed && options.clusterSecrets().isEmpty()) {
+                throw new IllegalArgumentException("bindHost '" + options.bindHost()
                         + "' is not loopback and there is no cluster secret, so anyone in the network could read and delete "
                         + "files. Set a secret (CLUSTER_SECRET, clusterSecret) or allow it (INSECURE_NETWORK=true, "
                         + "allowInsecureNetwork)");
-            } else if (mustBeClosed && httpAccess.auth().equals(Optional.of(HttpAccess.Auth.OPEN))) {
-                throw new IllegalArgumentException("bindHost '" + bindHost
+            } else if (mustBeClosed && auth.equals(Optional.of(HttpAccess.Auth.OPEN))) {
+                throw new IllegalArgumentException("bindHost '" + options.bindHost()
                         + "' is not loopback and HTTP_AUTH is open, so anyone in the network could read and delete "
                         + "files. Set HTTP_AUTH=keys or allow it (INSECURE_NETWORK=true, allowInsecureNetwork)");
-            } else if (clusterSecrets.isEmpty() && httpAccess.auth().equals(Optional.of(HttpAccess.Auth.KEYS))) {
+            } else if (options.clusterSecrets().isEmpty() && auth.equals(Optional.of(HttpAccess.Auth.KEYS))) {
                 throw new IllegalArgumentException(
                         "HTTP_AUTH is keys, but there is no cluster secret, from which the first key is derived. "
                                 + "Set one (CLUSTER_SECRET, clusterSecret)");
             }
         }
 
-        private static boolean isLoopback(String host) {
-            return host.equals("localhost")
-                    || host.equals("::1")
-                    || host.equals("[::1]")
-                    || host.matches("127\\.[0-9.]+");
-        }
-
-        private static Duration requireSecond(String name, Duration value) {
-            if (value.compareTo(Duration.ofSeconds(1)) < 0) {
-                throw new IllegalArgumentException(name + " is " + value + ", at least 1 s is needed");
-            }
-            return value;
-        }
-
-        private static int requireRange(String name, int value, int low, int high) {
-            if (value < low || value > high) {
-                throw new IllegalArgumentException(name + " is " + value + ", allowed are " + low + " to " + high);
-            }
-            return value;
-        }
-
         private Builder copy() {
             Builder copy = new Builder();
-            copy.label = label;
-            copy.dataDirectory = dataDirectory;
-            copy.seeds = seeds;
+            copy.settings.putAll(settings);
             copy.seedProvider = seedProvider;
-            copy.foundAfter = foundAfter;
-            copy.expectedNodes = expectedNodes;
-            copy.bindHost = bindHost;
-            copy.advertiseHost = advertiseHost;
-            copy.httpPort = httpPort;
-            copy.httpTls = httpTls;
-            copy.nodeTls = nodeTls;
-            copy.gossipPort = gossipPort;
-            copy.transferPort = transferPort;
-            copy.replicationFactor = replicationFactor;
-            copy.chunkSizeBytes = chunkSizeBytes;
-            copy.inlineLimitBytes = inlineLimitBytes;
-            copy.rebalanceBytesPerSecond = rebalanceBytesPerSecond;
-            copy.zone = zone;
-            copy.weight = weight;
-            copy.clusterSecrets = clusterSecrets;
-            copy.allowInsecureNetwork = allowInsecureNetwork;
-            copy.httpAccess = httpAccess;
-            copy.s3 = s3;
-            copy.evictAfter = evictAfter;
-            copy.replaceSameLabel = replaceSameLabel;
-            copy.minimumOwners = minimumOwners;
-            copy.conflictRetention = conflictRetention;
-            copy.collectAfter = collectAfter;
-            copy.trashRetention = trashRetention;
-            copy.fsync = fsync;
-            copy.network = network;
-            copy.probeInterval = probeInterval;
-            copy.probeTimeout = probeTimeout;
             copy.transport = transport;
             copy.membership = membership;
             copy.store = store;

@@ -57,4 +57,33 @@ class KeplerOptionsTest {
         assertThatThrownBy(() -> KeplerOptions.lan().probeTimeout(Duration.ZERO).build())
                 .hasMessageContaining("above zero");
     }
+
+    @Test
+    void theTextHasEachOptionButNoSecret() {
+        KeplerOptions options = KeplerOptions.lan()
+                .seeds("a:1", "b:2")
+                .clusterSecret("correct horse battery")
+                .build();
+
+        assertThat(options.toString()).doesNotContain("horse");
+        assertThat(options.toString().lines())
+                .contains(
+                        "clusterSecret=(set)",
+                        "seeds=a:1,b:2",
+                        "advertiseHost=127.0.0.1",
+                        "httpTls=(none)",
+                        "s3=" + options.s3())
+                .allMatch(line -> line.matches("[a-z]\\w+=.*"));
+    }
+
+    @Test
+    void aBuilderDoesNotChangeOptionsThatExist() {
+        KeplerOptions.Builder builder = KeplerOptions.lan().weight(2);
+        KeplerOptions built = builder.build();
+
+        builder.weight(3);
+
+        assertThat(built.toBuilder().weight(4).build().weight()).isEqualTo(4);
+        assertThat(built.weight()).isEqualTo(2);
+    }
 }

@@ -88,7 +88,7 @@ public final class KeplerAutoConfiguration {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             KeplerProperties properties = new KeplerProperties(context.getEnvironment());
-            boolean enabled = properties.get("enabled", Boolean.class).orElse(true);
+            boolean enabled = properties.getOrDefault("enabled", Boolean.class);
             if (enabled) {
                 var unused = properties.get("mode", KeplerProperties.Mode.class);
             }

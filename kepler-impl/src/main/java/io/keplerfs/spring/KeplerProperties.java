@@ -57,6 +57,16 @@ final class KeplerProperties {
                 .map(text -> convert(name, text, type));
     }
 
+    /** Reads one of {@link PropertyNames#OWN} that has a default. */
+    <T> T getOrDefault(String name, Class<T> type) {
+        return get(name, type)
+                .or(() -> PropertyNames.OWN.stream()
+                        .filter(own -> own.name().equals(name))
+                        .findAny()
+                        .map(own -> convert(name, own.fallback(), type)))
+                .orElseThrow();
+    }
+
     List<String> list(String name) {
         return bind(name, Bindable.listOf(String.class)).orElse(List.of()).stream()
                 .filter(text -> !text.isBlank())

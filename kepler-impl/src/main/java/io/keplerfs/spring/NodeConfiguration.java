@@ -26,8 +26,6 @@ import org.springframework.core.env.Environment;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnProperty(name = "kepler.mode", havingValue = "embedded", matchIfMissing = true)
 final class NodeConfiguration {
-    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
-
     @Bean
     @ConditionalOnMissingBean({KeplerOptions.class, KeplerNode.class, KeplerCluster.class})
     KeplerOptions keplerOptions(
@@ -78,13 +76,11 @@ final class NodeConfiguration {
     @Lazy(false)
     @ConditionalOnBean(KeplerNode.class)
     DisposableBean keplerShutdown(KeplerProperties properties, KeplerNode node) {
-        Duration timeout = properties.get("drain-timeout", Duration.class).orElse(DRAIN_TIMEOUT);
+        Duration timeout = properties.getOrDefault("drain-timeout", Duration.class);
         if (timeout.isNegative() || timeout.isZero()) {
             throw properties.invalid("drain-timeout", "it must be positive");
         }
-        return switch (properties
-                .get("on-shutdown", KeplerProperties.OnShutdown.class)
-                .orElse(KeplerProperties.OnShutdown.LEAVE)) {
+        return switch (properties.getOrDefault("on-shutdown", KeplerProperties.OnShutdown.class)) {
             case LEAVE -> () -> {};
             case DRAIN -> new DrainAtShutdown(node, timeout);
         };

@@ -1,11 +1,14 @@
 package io.keplerfs.spring;
 
 import com.google.common.base.CaseFormat;
+import io.keplerfs.settings.Setting;
+import io.keplerfs.spring.KeplerProperties.Mode;
+import io.keplerfs.spring.KeplerProperties.OnShutdown;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -20,41 +23,26 @@ import org.springframework.core.env.Environment;
 
 /** Knows the names of all properties. It finds misspelt ones, and puts the right ones into messages of the library. */
 final class PropertyNames {
-    static final List<String> ALL = Stream.concat(
-                    Stream.of(
-                            "enabled",
-                            "mode",
-                            "urls",
-                            "key",
-                            "ca-file",
-                            "buckets",
-                            "on-shutdown",
-                            "drain-timeout",
-                            "web.problems"),
-                    NodeProperties.names())
-            .map(name -> KeplerProperties.PREFIX + name)
+    /** A property that is no setting of a node. Its default is text, and empty if there is none. */
+    record Own(String name, Class<?> type, String fallback, String meaning) {}
+
+    static final List<Own> OWN = List.of(
+            new Own("enabled", Boolean.class, "true", "Whether to make any bean of KeplerFS"),
+            new Own("mode", Mode.class, "embedded", "Whether to run a node, or a `client` of `kepler.urls`"),
+            new Own("urls", List.class, "", "Addresses of gateways for a client, such as `http://127.0.0.1:3000`"),
+            new Own("key", String.class, "", "Access key of a client. Default is the root key of the cluster secret"),
+            new Own("ca-file", String.class, "", "PEM file with further certificates that a client trusts"),
+            new Own("buckets", List.class, "", "Buckets to create if missing. The application is not ready before"),
+            new Own("on-shutdown", OnShutdown.class, "leave", "`leave` keeps the node's place, `drain` removes it"),
+            new Own("drain-timeout", Duration.class, "60s", "Longest time for the drain at shutdown"),
+            new Own("web.problems", Boolean.class, "true", "Whether unhandled failures become problem details"));
+
+    static final List<String> ALL = named(type -> true);
+
+    /** These may also be given element by element. The domains of S3 take only text with commas. */
+    private static final List<String> LISTS = named(type -> type == List.class).stream()
+            .filter(name -> !name.startsWith("kepler.s3."))
             .toList();
-
-    private static final Set<String> LISTS = Set.of(
-            "kepler.urls",
-            "kepler.buckets",
-            "kepler.seeds",
-            "kepler.cluster-secrets",
-            "kepler.http-access.hosts",
-            "kepler.http-access.origins");
-
-    /** The variables of the standalone node that are not the name of their property in upper case. */
-    private static final Map<String, String> VARIABLES = Map.of(
-            "NODE_ID", "label",
-            "DATA_DIR", "data-directory",
-            "INSECURE_NETWORK", "allow-insecure-network",
-            "HTTP_AUTH", "http-access.auth",
-            "HTTP_TLS_CERT", "http-tls.certificate",
-            "HTTP_TLS_KEY", "http-tls.key",
-            "NODE_TLS_CERT", "node-tls.certificate",
-            "NODE_TLS_KEY", "node-tls.key",
-            "NODE_TLS_CA", "node-tls.authorities",
-            "KEPLER_CA_FILE", "ca-file");
 
     /** A word like {@code GOSSIP_PORT} or {@code gossipPort} that is no part of a path. */
     private static final Pattern SETTING =
@@ -63,6 +51,16 @@ final class PropertyNames {
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kepler");
 
     private PropertyNames() {}
+
+    private static List<String> named(Predicate<Class<?>> hasType) {
+        return Stream.concat(
+                        OWN.stream().filter(own -> hasType.test(own.type())).map(Own::name),
+                        NodeProperties.SETTINGS.stream()
+                                .filter(setting -> hasType.test(setting.kind().type()))
+                                .map(Setting::name))
+                .map(name -> KeplerProperties.PREFIX + name)
+                .toList();
+    }
 
     /** @param name a property in any spelling, or an environment variable */
     static boolean isSecret(String name) {
@@ -79,8 +77,16 @@ final class PropertyNames {
 
     private static String propertyFor(String word) {
         CaseFormat format = word.contains("_") ? CaseFormat.UPPER_UNDERSCORE : CaseFormat.LOWER_CAMEL;
-        String name = KeplerProperties.PREFIX + VARIABLES.getOrDefault(word, format.to(CaseFormat.LOWER_HYPHEN, word));
-        return ALL.contains(name) ? name : word;
+        String sameName = word.equals("KEPLER_CA_FILE") ? "ca-file" : format.to(CaseFormat.LOWER_HYPHEN, word);
+        return Stream.concat(
+                        Stream.of(sameName),
+                        NodeProperties.SETTINGS.stream()
+                                .filter(setting -> setting.variable().equals(word))
+                                .map(Setting::name))
+                .map(name -> KeplerProperties.PREFIX + name)
+                .filter(ALL::contains)
+                .findFirst()
+                .orElse(word);
     }
 
     /**

@@ -44,6 +44,8 @@ class LayersTest {
             List.of(),
             "spi",
             List.of("values"),
+            "settings",
+            List.of("values", "spi"),
             "admin",
             List.of("values"),
             "lock",
@@ -59,6 +61,7 @@ class LayersTest {
         Map<String, List<String>> layers = new LinkedHashMap<>();
         layers.put("values", List.of());
         layers.put("spi", List.of());
+        layers.put("settings", List.of());
         layers.put("admin", List.of());
         layers.put("lock", List.of());
         layers.put("junit", List.of());
@@ -92,7 +95,7 @@ class LayersTest {
         layers.put("http", List.of("loop", "web", "access", "json", "wire", "monitor"));
         layers.put("s3", List.of("loop", "web", "access", "policy", "wire"));
         layers.put("client", List.of("access", "json", "wire", "listen", "tls"));
-        layers.put("spring", List.of("node", "micrometer", "wire"));
+        layers.put("spring", List.of("node", "micrometer", "wire", "settings"));
         return layers;
     }
 

@@ -38,7 +38,7 @@ class NodePropertiesTest {
 
     /** These take objects, so a customizer sets them. */
     private static final Set<String> ONLY_IN_CODE =
-            Set.of("build", "transport", "membership", "store", "callbackExecutor", "seedProvider");
+            Set.of("build", "set", "transport", "membership", "store", "callbackExecutor", "seedProvider");
 
     private static KeplerOptions options(String... properties) {
         MockEnvironment environment = Applications.environment(properties);
@@ -71,7 +71,8 @@ class NodePropertiesTest {
 
     @Test
     void everyMethodOfTheBuilderHasAProperty() {
-        assertThat(NodeProperties.names().map(name -> name.split("\\.")[0]))
+        assertThat(NodeProperties.SETTINGS.stream()
+                        .map(setting -> setting.name().split("\\.")[0]))
                 .hasSameElementsAs(setters().map(NodePropertiesTest::nameOf).toList());
     }
 

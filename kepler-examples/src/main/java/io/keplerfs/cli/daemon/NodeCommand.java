@@ -81,17 +81,11 @@ public final class NodeCommand implements Callable<Integer> {
             spec.addOption(OptionSpec.builder(variable.flag())
                     .type(String.class)
                     .paramLabel(variable.name())
-                    .description(description(variable))
+                    .description(variable.description())
                     .hidden(variable.isSecret()) // known only to be refused with a reason
                     .build());
         }
         return spec;
-    }
-
-    private static String description(NodeVariable variable) {
-        String fallback =
-                variable.fallback().equals("required") ? "Required." : "Default: " + variable.fallback() + ".";
-        return variable.meaning().replace("`", "") + ". " + fallback;
     }
 
     @Override

@@ -1,21 +1,21 @@
 package io.keplerfs.cli.daemon;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.settings.Setting;
+import io.keplerfs.settings.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The settings of one node, and where each value came from.
  *
  * @param options the options for the node
  * @param stopDelay time between SIGTERM and the end of the node
- * @param effective every setting, in the order of the README
+ * @param effective every setting, in the order of the reference page
  */
 record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> effective) {
     /**
@@ -61,14 +61,14 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         private final KeplerOptions.Builder options = KeplerOptions.builder();
         private final List<String> problems = new ArrayList<>();
         private final List<Effective> effective = new ArrayList<>();
-        private final Map<String, String> given = new HashMap<>();
+        private final Map<Setting<?>, String> given = new HashMap<>();
 
         private Reading(Map<String, String> environment, Map<String, String> flags) {
             for (NodeVariable variable : NodeVariable.all()) {
                 String flag = flags.getOrDefault(variable.name(), "");
                 String value = read(variable, flag, environment);
                 if (!value.isEmpty()) {
-                    given.put(variable.name(), value);
+                    given.put(variable.setting(), value);
                     take(variable, value);
                 }
                 String file = environment.getOrDefault(variable.name() + "_FILE", "");
@@ -94,38 +94,35 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
 
         private void take(NodeVariable variable, String value) {
             try {
-                variable.rule().apply(value, options);
+                set(variable.setting(), value);
             } catch (IllegalArgumentException refused) {
                 problems.add(variable.name() + "=" + (variable.isSecret() ? "(hidden)" : value) + ": "
                         + refused.getMessage());
             }
         }
 
+        private <T> void set(Setting<T> setting, String value) {
+            options.set(setting, setting.kind().reader().apply(value));
+        }
+
         private String shown(NodeVariable variable, String value) {
             if (variable.isSecret()) {
                 return value.isEmpty() ? "" : "(set)";
-            } else if (!value.isEmpty()) {
+            } else if (!value.isEmpty() || variable.setting().equals(Settings.LABEL)) {
                 return value;
+            } else if (variable.setting().equals(Settings.DATA_DIRECTORY)) {
+                return Path.of("data", given.getOrDefault(Settings.LABEL, "$NODE_ID"))
+                        .toString();
             }
-            return switch (variable.name()) {
-                case NodeVariable.NODE_ID -> "";
-                case NodeVariable.DATA_DIR -> dataDirectory().toString();
-                default -> variable.fallback().equals("empty") ? "" : variable.fallback();
-            };
-        }
-
-        private Path dataDirectory() {
-            return Path.of("data", given.getOrDefault(NodeVariable.NODE_ID, "$NODE_ID"));
+            return variable.setting().variableDefault();
         }
 
         private NodeSettings finish() {
             checkCombinations();
-            allOrNone("HTTP_TLS_CERT", "HTTP_TLS_KEY").ifPresent(files -> options.httpTls(files.get(0), files.get(1)));
-            allOrNone("NODE_TLS_CERT", "NODE_TLS_KEY", "NODE_TLS_CA")
-                    .ifPresent(files -> options.nodeTls(files.get(0), files.get(1), files.get(2)));
+            Settings.TLS_FILES.forEach(this::requireAllOrNone);
             if (problems.isEmpty()) {
                 try {
-                    Duration stopDelay = Duration.ofSeconds(Long.parseLong(valueOf(NodeVariable.STOP_DELAY_S)));
+                    Duration stopDelay = Settings.STOP_DELAY.kind().reader().apply(valueOf(Settings.STOP_DELAY));
                     return new NodeSettings(options.build(), stopDelay, List.copyOf(effective));
                 } catch (IllegalArgumentException refused) {
                     problems.add(String.valueOf(refused.getMessage()));
@@ -134,22 +131,20 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
             throw new BadSettingsException(problems);
         }
 
-        private Optional<List<Path>> allOrNone(String... names) {
-            List<String> missing =
-                    Stream.of(names).filter(name -> !given.containsKey(name)).toList();
-            if (missing.isEmpty()) {
-                return Optional.of(
-                        Stream.of(names).map(name -> Path.of(valueOf(name))).toList());
-            }
-            if (missing.size() < names.length) {
+        private void requireAllOrNone(List<Setting<Path>> files) {
+            List<String> names = files.stream().map(Setting::variable).toList();
+            List<String> missing = files.stream()
+                    .filter(file -> !given.containsKey(file))
+                    .map(Setting::variable)
+                    .toList();
+            if (!missing.isEmpty() && missing.size() < names.size()) {
                 problems.add(String.join(" and ", names) + " work only together. Set " + String.join(" and ", missing)
                         + " too");
             }
-            return Optional.empty();
         }
 
         private boolean hasName() {
-            return given.containsKey(NodeVariable.NODE_ID);
+            return given.containsKey(Settings.LABEL);
         }
 
         private void requireName() {
@@ -161,26 +156,23 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         }
 
         private void checkCombinations() {
-            requireDifferent(NodeVariable.HTTP_PORT, NodeVariable.GOSSIP_PORT);
-            requireDifferent(NodeVariable.HTTP_PORT, NodeVariable.TRANSFER_PORT);
-            requireDifferent(NodeVariable.GOSSIP_PORT, NodeVariable.TRANSFER_PORT);
-            List.of(NodeVariable.HTTP_PORT, NodeVariable.GOSSIP_PORT, NodeVariable.TRANSFER_PORT)
-                    .forEach(other -> requireDifferent(other, NodeVariable.S3_PORT));
+            requireDifferent(Settings.HTTP_PORT, Settings.GOSSIP_PORT);
+            requireDifferent(Settings.HTTP_PORT, Settings.TRANSFER_PORT);
+            requireDifferent(Settings.GOSSIP_PORT, Settings.TRANSFER_PORT);
+            List.of(Settings.HTTP_PORT, Settings.GOSSIP_PORT, Settings.TRANSFER_PORT)
+                    .forEach(other -> requireDifferent(other, Settings.S3_PORT));
         }
 
-        private void requireDifferent(String one, String other) {
+        private void requireDifferent(Setting<?> one, Setting<?> other) {
             String port = valueOf(one);
             if (!port.equals("0") && port.equals(valueOf(other))) {
-                problems.add(one + " and " + other + " are both " + port + ". Each needs its own port");
+                problems.add(one.variable() + " and " + other.variable() + " are both " + port
+                        + ". Each needs its own port");
             }
         }
 
-        private String valueOf(String name) {
-            return effective.stream()
-                    .filter(setting -> setting.name().equals(name))
-                    .map(Effective::value)
-                    .findFirst()
-                    .orElseThrow();
+        private String valueOf(Setting<?> setting) {
+            return given.getOrDefault(setting, setting.variableDefault());
         }
     }
 }

@@ -1,0 +1,273 @@
+package io.keplerfs.settings;
+
+import static io.keplerfs.settings.Kind.BOOLEAN;
+import static io.keplerfs.settings.Kind.LIST;
+import static io.keplerfs.settings.Kind.PATH;
+import static io.keplerfs.settings.Kind.PORT;
+import static io.keplerfs.settings.Kind.TEXT;
+import static io.keplerfs.settings.Kind.number;
+import static io.keplerfs.settings.Kind.time;
+
+import io.keplerfs.spi.Keyring;
+import io.keplerfs.values.HttpAccess;
+import io.keplerfs.values.Network;
+import io.keplerfs.values.S3Options;
+import io.keplerfs.values.Secrets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Declares each setting of a node: its property, its variable, its kind, its default and its meaning. To add one, declare it here,
+ * give {@code KeplerOptions} a getter and a method of the builder, and let {@code ConfigurationReferenceTest} rewrite the text files.
+ */
+public final class Settings {
+    private static final List<Setting<?>> ALL = new ArrayList<>();
+    private static final String NONE = "";
+    private static final int MEBIBYTE = 1 << 20;
+    private static final int MEGABYTE = 1_000_000;
+
+    private static final Kind<Integer> CHUNK_BYTES = Kind.of(
+                    Integer.class, text -> Kind.readNumber(text, 1, 64) * MEBIBYTE, bytes -> "" + bytes / MEBIBYTE)
+            .checkedBy(Kind.range(64 * 1024, 64 * MEBIBYTE));
+    /** Up to 100 GB/s. A larger number is a mistake. */
+    private static final Kind<Long> BANDWIDTH = Kind.of(
+                    Long.class,
+                    text -> (long) Kind.readNumber(text, 1, 100_000) * MEGABYTE,
+                    bytes -> "" + bytes / MEGABYTE)
+            .checkedBy(Kind.require(
+                    bytes -> bytes >= MEGABYTE && bytes <= 100_000L * MEGABYTE,
+                    "allowed are 1000000 (1 MB/s) to 100000000000 (100 GB/s)"));
+
+    private static final Kind<Duration> POSITIVE_TIME =
+            time(0).checkedBy(Kind.require(time -> time.compareTo(Duration.ZERO) > 0, "it must be positive"));
+    /** The builder checks the two times of a probe against each other. */
+    private static final Kind<Duration> PROBE_TIME = time(0).checkedBy((option, time) -> time);
+
+    private static final Kind<List<String>> SECRETS =
+            new Kind<>(List.class, text -> List.of(text.split(",", -1)), LIST.writer(), Settings::checkSecrets);
+    private static final Kind<Integer> PORT_OF_S3 =
+            Kind.of(Integer.class, Settings::readS3Port, port -> "" + Math.max(port, 0));
+
+    public static final Setting<String> LABEL = declare(
+                    "label", "NODE_ID", TEXT.checkedBy(Settings::checkLabel), "node")
+            .byDefault("required")
+            .inSpring(null, "The default is `HOSTNAME`, or without seeds `spring.application.name`")
+            .means("Name of this node. Each node needs its own, and keeps it as long as its data directory");
+    public static final Setting<Integer> HTTP_PORT = declare("http-port", PORT.checkedBy(Kind.range(-1, 65535)), 3000)
+            .inSpring(-1, "-1 is off. The gateway needs `io.netty:netty-codec-http`")
+            .means("TCP port of the HTTP gateway. 0 takes any free port");
+    public static final Setting<Integer> GOSSIP_PORT = declare("gossip-port", PORT, 4000)
+            .means("UDP and TCP port for gossip between nodes. 0 takes any free port");
+    public static final Setting<Integer> TRANSFER_PORT = declare("transfer-port", PORT, 5000)
+            .means("TCP port for all other messages between nodes. 0 takes any free port");
+    public static final Setting<List<String>> SEEDS = declare("seeds", LIST.checkedBy(Settings::checkSeeds), List.of())
+            .means("First nodes, as `host:gossip_port`, or one name for all. Without seeds a node founds a cluster");
+    public static final Setting<Duration> FOUND_AFTER = declare("found-after", time(0), Duration.ofSeconds(30))
+            .means("Time after which the seeds that have met found a cluster, if they are no majority");
+    public static final Setting<Integer> EXPECTED_NODES = declare("expected-nodes", number(0, 1000), 0)
+            .means(
+                    "Nodes that must meet to found a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
+    public static final Setting<Integer> REPLICATION_FACTOR = declare("replication-factor", number(1, 7), 3)
+            .means("Number of copies of each file, 1 to 7. The first node of a cluster decides");
+    public static final Setting<Integer> CHUNK_SIZE = declare(
+                    "chunk-size-bytes", "CHUNK_SIZE_MB", CHUNK_BYTES, 4 * MEBIBYTE)
+            .means("Largest chunk, 64 KiB to 64 MiB", "In whole MiB");
+    public static final Setting<Integer> INLINE_LIMIT = declare(
+                    "inline-limit-bytes", NONE, number(0, 64 * 1024), 16 * 1024)
+            .means("Largest file that is stored inside its manifest, up to 64 KiB");
+    public static final Setting<Long> REBALANCE_BANDWIDTH = declare(
+                    "rebalance-bytes-per-second", "REBALANCE_BANDWIDTH_MBPS", BANDWIDTH, 50L * MEGABYTE)
+            .means("Bandwidth for repair and rebalancing on this node", "In MB/s");
+    public static final Setting<Path> DATA_DIRECTORY = declare("data-directory", "DATA_DIR", PATH, null)
+            .byDefault("./data/$NODE_ID", values -> Path.of("data", LABEL.get(values)))
+            .inSpring(Path.of("data", "kepler"), "")
+            .means("Data directory. Created if it is missing");
+    public static final Setting<String> BIND_HOST =
+            declare("bind-host", TEXT, "127.0.0.1").means("Address to listen on");
+    public static final Setting<String> ADVERTISE_HOST = declare("advertise-host", TEXT, null)
+            .byDefault("bind host", BIND_HOST::get)
+            .means("Host that other nodes and clients use. For 0.0.0.0 or ::, the address on the default route");
+
+    public static final Setting<S3Options> S3 = group("s3", S3Options.DEFAULT);
+    public static final Setting<Integer> S3_PORT = declare("s3.port", PORT_OF_S3, S3Options.DEFAULT.port())
+            .partOf(S3, S3Options::withPort)
+            .inSpring(S3Options.OFF, "-1 is off, and 0 takes any free port")
+            .means("TCP port of the S3 endpoint", "0 is off, and `any` takes any free port");
+
+    static {
+        declare("s3.domains", "S3_DOMAIN", LIST, S3Options.DEFAULT.domains())
+                .partOf(S3, S3Options::withDomains)
+                .means("Domains below which the host of an S3 request names its bucket, such as `s3.example.com`");
+        declare("s3.web-domains", "S3_WEB_DOMAIN", LIST, S3Options.DEFAULT.webDomains())
+                .partOf(S3, S3Options::withWebDomains)
+                .means("Domains below which the S3 port serves buckets as websites");
+        declare("s3.region", TEXT, S3Options.DEFAULT.region())
+                .partOf(S3, S3Options::withRegion)
+                .means("Region that the S3 endpoint names as its own. Clients may sign with any");
+        declare("s3.signature-v2", "S3_SIGV2", BOOLEAN, S3Options.DEFAULT.signatureV2())
+                .partOf(S3, S3Options::withSignatureV2)
+                .means("Whether S3 clients may sign with the old Signature V2");
+        declare("s3.lifecycle-day", "S3_DAY_SECONDS", Kind.seconds(1, 86_400), S3Options.DEFAULT.lifecycleDay())
+                .partOf(S3, S3Options::withLifecycleDay)
+                .means("Length of a day in lifecycle rules, which only tests shorten");
+        declare("s3.key-file", PATH, null)
+                .partOf(S3, S3Options::withKeyFile)
+                .means("File with the keys for server-side encryption over S3. The same on every node");
+    }
+
+    public static final Setting<String> ZONE = declare("zone", TEXT.checkedBy(Settings::checkZone), "")
+            .means("Failure zone, such as a rack or data centre. Copies are spread over zones first");
+    public static final Setting<Integer> WEIGHT =
+            declare("weight", number(1, 100), 1).means("Share of data relative to other nodes, 1 to 100");
+    public static final Setting<List<String>> CLUSTER_SECRETS = declare(
+                    "cluster-secrets", "CLUSTER_SECRET", SECRETS, List.of())
+            .means(
+                    "Secrets that authenticate nodes and encrypt their traffic. The first is used, and all are accepted. The same on every node");
+    public static final Setting<String> CLUSTER_SECRET = declare("cluster-secret", NONE, TEXT, null)
+            .partOf(CLUSTER_SECRETS, (others, secret) -> List.of(secret))
+            .means("The only secret, in place of that list. It needs 20 random characters or more");
+    public static final Setting<Boolean> INSECURE_NETWORK = declare(
+                    "allow-insecure-network", "INSECURE_NETWORK", BOOLEAN, false)
+            .means("Whether other machines may join, read and delete files without a secret");
+
+    public static final Setting<Path> HTTP_TLS_CERT = declare("http-tls.certificate", "HTTP_TLS_CERT", PATH, null)
+            .means("PEM file with the certificate chain of the gateway, which then speaks only TLS");
+    public static final Setting<Path> HTTP_TLS_KEY =
+            declare("http-tls.key", PATH, null).means("PEM file with the private key of that certificate");
+    public static final Setting<Path> NODE_TLS_CERT = declare("node-tls.certificate", "NODE_TLS_CERT", PATH, null)
+            .means("PEM file with a certificate chain for the advertised host, shown to other nodes");
+    public static final Setting<Path> NODE_TLS_KEY =
+            declare("node-tls.key", PATH, null).means("PEM file with the private key of that certificate");
+    public static final Setting<Path> NODE_TLS_CA = declare("node-tls.authorities", "NODE_TLS_CA", PATH, null)
+            .means("PEM file with the authorities from which other nodes need a certificate");
+
+    public static final Setting<HttpAccess> HTTP_ACCESS = group("http-access", HttpAccess.DEFAULT);
+
+    static {
+        declare("http-access.auth", "HTTP_AUTH", Kind.choice(HttpAccess.Auth.class), null)
+                .byDefault("keys with a secret, else open")
+                .partOf(HTTP_ACCESS, HttpAccess::withAuth)
+                .means("`keys`: every HTTP caller needs an access key. `open`: only operators do");
+        declare("http-access.hosts", "HTTP_HOSTS", LIST, HttpAccess.DEFAULT.hosts())
+                .partOf(HTTP_ACCESS, HttpAccess::withHosts)
+                .means("Further host names that an open gateway answers to");
+        declare("http-access.origins", "HTTP_ORIGINS", LIST, HttpAccess.DEFAULT.origins())
+                .partOf(HTTP_ACCESS, HttpAccess::withOrigins)
+                .means("Web origins whose pages may call the gateway, such as `https://app.example.com`");
+        declare("http-access.public-metrics", "PUBLIC_METRICS", BOOLEAN, HttpAccess.DEFAULT.publicMetrics())
+                .partOf(HTTP_ACCESS, HttpAccess::withPublicMetrics)
+                .means("Whether the gateway serves `/metrics` without a key");
+        declare("http-access.audit-writes", "AUDIT", Kind.either("writes", "admin"), HttpAccess.DEFAULT.auditWrites())
+                .partOf(HTTP_ACCESS, HttpAccess::withAuditWrites)
+                .means(
+                        "Whether the audit log gets changes of files, besides other changes and refused callers",
+                        "`writes` or `admin`");
+    }
+
+    public static final Setting<Duration> EVICT_AFTER = declare("evict-after", time(5), Duration.ofMinutes(10))
+            .means("Time until a dead node is removed if enough nodes remain, 5 s or more. The same on every node");
+    public static final Setting<Boolean> REPLACE_SAME_LABEL = declare("replace-same-label", BOOLEAN, true)
+            .means("Whether a new node replaces a dead or stopped one of the same name. The same on every node");
+    public static final Setting<Integer> MINIMUM_OWNERS = declare("minimum-owners", number(1, 7), null)
+            .byDefault("replication factor")
+            .means(
+                    "Nodes that must keep data when others are drained or evicted, 1 to the replication factor. With fewer nodes than copies, each has one copy. The same on every node");
+    public static final Setting<Duration> CONFLICT_RETENTION = declare(
+                    "conflict-retention", NONE, POSITIVE_TIME, Duration.ofDays(7))
+            .means("Time for which the losing version of a conflict is kept");
+    public static final Setting<Duration> COLLECT_AFTER = declare("collect-after", time(1), Duration.ofHours(1))
+            .means("Time until a chunk that no file needs is moved to the trash. The same on every node");
+    public static final Setting<Duration> TRASH_RETENTION =
+            declare("trash-retention", time(1), Duration.ofDays(1)).means("Time until a chunk in the trash is deleted");
+    public static final Setting<Boolean> FSYNC = declare("fsync", NONE, BOOLEAN, true)
+            .means("Whether writes wait for the disk. Otherwise a power failure can destroy acknowledged files");
+    public static final Setting<Network> NETWORK = declare("network", Kind.choice(Network.class), Network.LAN)
+            .means("Timeouts for `local` (one machine), `lan` or `wan` (regions). The same on every node");
+    public static final Setting<Duration> PROBE_INTERVAL = declare("probe-interval", NONE, PROBE_TIME, null)
+            .byDefault("by network", values -> NETWORK.get(values).probeInterval())
+            .means("Time between two probes of the failure detector");
+    public static final Setting<Duration> PROBE_TIMEOUT = declare("probe-timeout", NONE, PROBE_TIME, null)
+            .byDefault("by network", values -> NETWORK.get(values).probeTimeout())
+            .means("Time that a direct probe waits for its answer");
+    public static final Setting<Duration> STOP_DELAY = declare(
+                    NONE, "STOP_DELAY_S", Kind.seconds(0, 3600), Duration.ZERO)
+            .means("Time for which the node serves on after SIGTERM, up to an hour. `/health/ready` is 503 meanwhile");
+
+    /** The files of each port work only together. */
+    public static final List<List<Setting<Path>>> TLS_FILES =
+            List.of(List.of(HTTP_TLS_CERT, HTTP_TLS_KEY), List.of(NODE_TLS_CERT, NODE_TLS_KEY, NODE_TLS_CA));
+
+    private Settings() {}
+
+    /** Returns the settings in the order of their declaration. */
+    public static List<Setting<?>> all() {
+        return List.copyOf(ALL);
+    }
+
+    /** Names the variable after the property: {@code HTTP_PORT} for {@code http-port}, and with {@code _S} for a time. */
+    private static <T> Setting<T> declare(String name, Kind<T> kind, @Nullable T fallback) {
+        String variable = name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_");
+        return declare(name, kind.type() == Duration.class ? variable + "_S" : variable, kind, fallback);
+    }
+
+    private static <T> Setting<T> declare(String name, String variable, Kind<T> kind, @Nullable T fallback) {
+        Setting<T> setting = new Setting<>(name, variable, kind, fallback);
+        ALL.add(setting);
+        return setting;
+    }
+
+    /** A record of the API that holds several settings. Variables and properties set only its parts. */
+    private static <T> Setting<T> group(String name, T fallback) {
+        return new Setting<>(name, NONE, Kind.of(fallback.getClass(), text -> fallback, String::valueOf), fallback);
+    }
+
+    private static int readS3Port(String text) {
+        return switch (text) {
+            case "0" -> S3Options.OFF;
+            case "any" -> 0;
+            default -> PORT.reader().apply(text);
+        };
+    }
+
+    private static String checkLabel(String option, String label) {
+        if (!label.matches("[A-Za-z0-9._-]{1,63}")) {
+            throw new IllegalArgumentException(
+                    option + " '" + label + "' is not allowed: 1 to 63 letters, digits, '.', '_' or '-'");
+        }
+        return label;
+    }
+
+    private static String checkZone(String option, String zone) {
+        if (zone.length() > 63) {
+            throw new IllegalArgumentException(
+                    option + " has " + zone.length() + " characters, at most 63 are allowed");
+        }
+        return zone;
+    }
+
+    private static List<String> checkSeeds(String unusedOption, List<String> seeds) {
+        for (String seed : seeds) {
+            if (!seed.matches("[^,;/\\s]+:[0-9]{1,5}")) {
+                throw new IllegalArgumentException("seed '" + seed + "' is not host:gossip_port");
+            }
+            var unused = Kind.range(1, 65535)
+                    .apply("port of seed " + seed, Integer.parseInt(seed.substring(seed.lastIndexOf(':') + 1)));
+        }
+        return List.copyOf(seeds);
+    }
+
+    private static List<String> checkSecrets(String unusedOption, List<String> given) {
+        List<String> secrets = given.stream().map(String::strip).toList();
+        for (String secret : secrets) {
+            if (secret.length() < Keyring.MIN_SECRET_CHARACTERS) {
+                throw new IllegalArgumentException("the cluster secret is weak: "
+                        + Secrets.weakness(secret).orElseThrow() + ". 'kepler keys new' prints a strong one");
+            }
+        }
+        return new Keyring(secrets).secrets();
+    }
+}
