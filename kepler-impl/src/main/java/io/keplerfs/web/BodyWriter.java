@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * status of that error. Later errors cut the connection, so that the client cannot take part of a file for all of it.
  */
 final class BodyWriter {
-    private static final Logger log = LoggerFactory.getLogger(BodyWriter.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.BodyWriter");
 
     /** One piece is being sent while the next one is read. */
     static final int PIECES_IN_FLIGHT = 2;

@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class HttpConnection extends ChannelInboundHandlerAdapter {
-    private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.HttpConnection");
 
     private static final Problem NO_ROOM = Problem.unavailable(
             "this node has no memory for more requests of this caller. Nothing was changed, so try again, or ask another node",

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /** Speaks TLS on one connection. A client that fails at it is closed without a line in the log, because any stranger can do that. */
 final class HttpsHandler extends SslHandler {
-    private static final Logger log = LoggerFactory.getLogger(HttpsHandler.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.HttpsHandler");
 
     private static final byte HANDSHAKE_RECORD = 0x16;
 

@@ -37,7 +37,7 @@ public abstract class WebExchange {
     /** What the stream of a file holds on its own. Whole chunks have their own share of the heap, and go back after a second. */
     private static final int STREAM_BYTES = 64 << 10;
 
-    private static final Logger log = LoggerFactory.getLogger(WebExchange.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.WebExchange");
 
     private final HttpConnection connection;
     private final ChannelHandlerContext ctx;

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>Close it before the node, so that running requests can end.
  */
 public final class WebServer implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(WebServer.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.WebServer");
 
     /** Number of connections that the kernel queues until the server accepts them. */
     private static final int BACKLOG = 1024;

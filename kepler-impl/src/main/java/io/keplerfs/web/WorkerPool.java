@@ -15,7 +15,7 @@ public final class WorkerPool {
     /** Threads end after this time without work, so that an idle gateway has none. */
     private static final Duration IDLE = Duration.ofSeconds(30);
 
-    private static final Logger log = LoggerFactory.getLogger(WorkerPool.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.web.WorkerPool");
 
     private final ThreadPoolExecutor pool;
     /** One permit for each work that may run or wait. */

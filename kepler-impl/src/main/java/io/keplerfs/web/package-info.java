@@ -11,6 +11,8 @@
  * response:  WebExchange.answer → Reply → HttpConnection → HTTP encoder (large files: BodyWriter on a worker)
  * end:       HttpConnection → WebExchange.ended → AuditWriter, RequestCounts
  * </pre>
+ *
+ * <p>Operators know the loggers of connections as {@code io.keplerfs.web}, so their names do not follow the package.
  */
 @NullMarked
 package io.keplerfs.web;
