@@ -165,7 +165,15 @@ class ReleasedVariablesTest {
 
             Terminal.Result result = new Terminal()
                     .calling(node)
-                    .run("lock", "jobs/lock", "--", "/bin/sh", "-c", "exit $((40 + " + variable + "))");
+                    .run(
+                            "lock",
+                            "jobs/lock",
+                            "--url",
+                            node.httpUri().orElseThrow().toString(),
+                            "--",
+                            "/bin/sh",
+                            "-c",
+                            "exit $((40 + " + variable + "))");
 
             assertThat(result.exitCode()).as(result.err()).isEqualTo(41);
         }
