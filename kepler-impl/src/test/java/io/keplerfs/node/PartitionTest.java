@@ -33,14 +33,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests five nodes of which two are cut off from the other three. */
+/** Tests five nodes of which two are cut off from the other three. LongPartitionTest lets the time of an eviction pass. */
 class PartitionTest {
     private static final int CHUNK = 64 * 1024;
     private static final int INLINE = 1024;
     private static final int FILES = 40;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    /** Short, so that a wrong eviction would happen during the test. */
-    private static final Duration EVICT_AFTER = Duration.ofSeconds(5);
 
     private final InMemoryNetwork network = InMemoryNetwork.create();
     private final List<KeplerNode> nodes = new ArrayList<>();
@@ -48,10 +46,8 @@ class PartitionTest {
     @BeforeEach
     void startFiveNodes() throws Exception {
         for (String label : List.of("a", "b", "c", "d", "e")) {
-            var options = KeplerOptions.inMemory(label, network)
-                    .chunkSizeBytes(CHUNK)
-                    .inlineLimitBytes(INLINE)
-                    .evictAfter(EVICT_AFTER);
+            var options =
+                    KeplerOptions.inMemory(label, network).chunkSizeBytes(CHUNK).inlineLimitBytes(INLINE);
             nodes.add(KeplerNode.start(
                     nodes.isEmpty()
                             ? options.build()
@@ -164,7 +160,6 @@ class PartitionTest {
         }
         at(4).put("fast", new byte[] {4}, PutOptions.defaults().withDurability(Durability.FAST));
         acked.put("fast", new byte[] {4});
-        waitTwiceTheEvictionTime();
 
         assertThat(chunks()).as("nobody copies anything because of a partition").isEqualTo(chunksBefore);
         assertThat(nodes)
@@ -210,10 +205,6 @@ class PartitionTest {
         return nodes.get(node).cluster().members().stream()
                 .filter(member -> member.state() == MemberState.DEAD)
                 .count();
-    }
-
-    private static void waitTwiceTheEvictionTime() {
-        await().pollDelay(EVICT_AFTER.multipliedBy(2)).atMost(TIMEOUT).until(() -> true);
     }
 
     /** Number of chunks that each node reports for its disk. */

@@ -30,7 +30,8 @@ class FortyNodesIT {
     /** Idle load per node, for any number of nodes. */
     private static final double MOST_BYTES_PER_SECOND = 1_000;
 
-    private static final Duration WATCHED = Duration.ofSeconds(20);
+    /** Twenty rounds of probes, in which each node sends a ping and an answer. */
+    private static final int WATCHED_PACKETS = 20 * NODES * 2;
 
     private final List<LoopbackNode> nodes = new ArrayList<>();
 
@@ -82,7 +83,8 @@ class FortyNodesIT {
         long bytesBefore = bytesSent();
         long cpuBefore = system.getProcessCpuTime();
         long begun = System.nanoTime();
-        await().pollDelay(WATCHED).atMost(WATCHED.multipliedBy(2)).until(() -> true);
+        long packetsBefore = packetsSent();
+        await().atMost(Duration.ofSeconds(60)).until(() -> packetsSent() - packetsBefore >= WATCHED_PACKETS);
         double seconds = (System.nanoTime() - begun) / 1e9;
         double cpuMillis = (system.getProcessCpuTime() - cpuBefore) / 1e6 / seconds / NODES;
         double bytes = (bytesSent() - bytesBefore) / seconds / NODES;
@@ -91,6 +93,12 @@ class FortyNodesIT {
         print("forty nodes: bytes per second of one node, out, UDP and TCP", bytes);
         assertThat(bytes).isLessThan(MOST_BYTES_PER_SECOND);
         assertThat(nodes).allSatisfy(node -> assertThat(living(node)).isEqualTo(NODES));
+    }
+
+    private long packetsSent() {
+        return nodes.stream()
+                .mapToLong(node -> node.membership.counters().packetsSent.sum())
+                .sum();
     }
 
     /** Counted where the sockets are written. Sent bytes are enough, because each is received by another node. */

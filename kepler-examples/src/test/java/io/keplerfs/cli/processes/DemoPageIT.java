@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 class DemoPageIT {
     private static final boolean FOR_DOCS = "docs".equals(System.getProperty("screenshots"));
     private static final Pattern ADDRESS = Pattern.compile("Open the page: (\\S+)#/cluster");
+
+    /** A chart has 120 points. After six more, the burst at the start of the demo has left it. */
+    private static final int POINTS_UNTIL_CALM = 126;
 
     @TempDir
     Path home;
@@ -59,14 +61,21 @@ class DemoPageIT {
             browser.awaitText(".chart .key", "MB/s");
             // This question saves the test the 40 s for which spare senders wait.
             browser.evaluate("fetch('/v1/cluster/view').then(answer => answer.text())");
-            if (FOR_DOCS) { // until the burst at the start of the demo has left the charts
-                await().pollDelay(Duration.ofSeconds(630)).forever().until(() -> true);
+            if (FOR_DOCS) {
+                awaitNewPoints(browser, POINTS_UNTIL_CALM);
             }
             browser.awaitText(".headline", "5 of 5 nodes in 3 zones answer");
             takePictures(browser, "cluster");
         } finally {
             demo.descendants().forEach(ProcessHandle::destroyForcibly);
             demo.destroyForcibly().waitFor();
+        }
+    }
+
+    private static void awaitNewPoints(Browser browser, int points) {
+        String line = "document.querySelector('.chart .line').getAttribute('d')";
+        for (int point = 0; point < points; point++) {
+            browser.awaitTrue(line + " !== %s", browser.evaluate(line).getAsString());
         }
     }
 

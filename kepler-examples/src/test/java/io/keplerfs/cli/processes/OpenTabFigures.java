@@ -28,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Keeps a tab open on five busy nodes for an hour, and compares the memory of tab and node with that after ten minutes. */
 class OpenTabFigures {
     private static final int ROUNDS = 12;
-    private static final Duration ROUND = Duration.ofSeconds(Long.getLong("round.seconds", 300));
+    /** The load makes one step a second. */
+    private static final long STEPS_PER_ROUND = Long.getLong("round.seconds", 300);
 
     /** Requests that are under way make two readings differ without a leak. */
     private static final double NOISE = 1.1;
@@ -51,15 +52,12 @@ class OpenTabFigures {
             List<Memory> readings = new ArrayList<>();
             List<Map<String, Long>> heaps = new ArrayList<>();
             for (int round = 0; round <= ROUNDS; round++) {
-                await().pollDelay(round == 0 ? Duration.ZERO : ROUND).forever().until(() -> true);
+                long due = round * STEPS_PER_ROUND;
+                await().forever().until(() -> steps(load) >= due);
                 readings.add(measure(browser, nodes.b()));
                 System.out.printf(
-                        "minute %d: %s, %s, %s, \"%s\"%n",
-                        ROUND.multipliedBy(round).toMinutes(),
-                        readings.get(round),
-                        load.summary(),
-                        browser.text(".via"),
-                        browser.text("h1"));
+                        "step %d: %s, %s, %s, \"%s\"%n",
+                        due, readings.get(round), load.summary(), browser.text(".via"), browser.text("h1"));
                 if (round == 2 || round == ROUNDS / 2 || round == ROUNDS) {
                     heaps.add(heapBytesByKind(browser));
                     System.out.println("bytes in the heap of the tab: " + heaps.get(heaps.size() - 1));
@@ -71,6 +69,11 @@ class OpenTabFigures {
             assertThat(withoutCode(heaps.get(2))).isLessThan(Math.round(withoutCode(heaps.get(0)) * NOISE));
             assertThat(late.nodeHeapKb()).isLessThan(Math.round(early.nodeHeapKb() * NOISE));
         }
+    }
+
+    private static long steps(Observatory load) {
+        String summary = load.summary();
+        return Long.parseLong(summary.substring(0, summary.indexOf(" steps")));
     }
 
     private static Memory measure(Browser browser, Daemon node) throws IOException {

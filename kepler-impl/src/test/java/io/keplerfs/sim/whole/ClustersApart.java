@@ -31,9 +31,15 @@ final class ClustersApart {
     final SimLoop loop;
     final List<List<WholeNode>> clusters = new ArrayList<>();
     final List<WholeNode> nodes = new ArrayList<>();
+    private final Duration evictAfter;
 
     /** @param sizes number of nodes of each cluster */
     ClustersApart(long seed, List<Integer> sizes) {
+        this(seed, sizes, Duration.ofDays(100));
+    }
+
+    ClustersApart(long seed, List<Integer> sizes, Duration evictAfter) {
+        this.evictAfter = evictAfter;
         world = new WholeSimulation(seed, Duration.ZERO, PlantedNodeBug.NONE);
         loop = world.loop();
         for (int size : sizes) {
@@ -64,7 +70,7 @@ final class ClustersApart {
                         world.membership(),
                         world.faults(),
                         PlantedNodeBug.NONE,
-                        Duration.ofDays(100),
+                        evictAfter,
                         Duration.ofDays(7),
                         nodes),
                 nodes.size(),
