@@ -82,8 +82,8 @@
     <palantir.format.version>2.103.0</palantir.format.version>
 
     <skipTests>false</skipTests>
-    <!-- Skips static analysis and the checks of format and Javadoc. -->
-    <skipAnalysis>false</skipAnalysis>
+    <!-- See the profile built. -->
+    <skipCompilation>false</skipCompilation>
     <lint.extra/>
     <surefire.jvm.extra/>
     <!-- Short tests need a fifth less processor time without the optimising compiler. The long simulations need it. -->
@@ -91,7 +91,8 @@
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
-    <surefire.forks>3</surefire.forks>
+    <surefire.forks>4</surefire.forks>
+    <failsafe.forks>2</failsafe.forks>
     <!-- Tests with these tags. Those tagged "seeds" run more seeds of a simulation in the profile long. -->
     <test.groups/>
     <test.excluded.groups>long</test.excluded.groups>
@@ -124,63 +125,7 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin>
-          <!-- Static analysis is a second compilation. The compiler plugin cannot run it here: after "package" it would replace the jar by a directory. -->
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
-          <dependencies>
-            <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></dependency>
-            <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></dependency>
-          </dependencies>
-          <executions>
-            <execution>
-              <id>static-analysis</id>
-              <phase>verify</phase>
-              <goals><goal>run</goal></goals>
-              <configuration>
-                <skip>${skipAnalysis}</skip>
-                <target>
-                  <macrodef name="analyse">
-                    <attribute name="half"/>
-                    <attribute name="files"/>
-                    <sequential>
-                      <mkdir dir="${project.build.directory}/analysis/@{half}"/>
-                      <javac srcdir="${project.build.sourceDirectory}" destdir="${project.build.directory}/analysis/@{half}" excludes="module-info.java" sourcepath=""
-                             classpathref="maven.compile.classpath" release="${maven.compiler.release}" encoding="${project.build.sourceEncoding}"
-                             includeantruntime="false" fork="true">
-                        <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile${lint.extra}"/>
-                        <compilerarg value="-Werror"/>
-                        <compilerarg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms512m"/>
-                        <compilerarg value="-processorpath"/>
-                        <compilerarg pathref="maven.plugin.classpath"/>
-                        <compilerarg value="-XDcompilePolicy=simple"/>
-                        <compilerarg value="--should-stop=ifError=FLOW"/>
-                        <compilerarg value="-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED"/>
-                        <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED"/>
-                        <filename regex="@{files}"/>
-                      </javac>
-                    </sequential>
-                  </macrodef>
-                  <!-- The compiler uses one core. So two of them share the files, by the first letter. -->
-                  <parallel>
-                    <analyse half="1" files="\b[A-L]\w*\.java$"/>
-                    <analyse half="2" files="\b[^A-L\W]\w*\.java$"/>
-                  </parallel>
-                </target>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -189,6 +134,8 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
+          <skipMain>${skipCompilation}</skipMain>
+          <skip>${skipCompilation}</skip>
           <showWarnings>true</showWarnings>
           <!-- Tests run on the class path, as most applications do; the runner and its examples cover it too. -->
           <useModulePath>false</useModulePath>
@@ -224,8 +171,8 @@
           <skipITs>${skipTests}</skipITs>
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
-          <forkCount>2</forkCount>
-          <argLine>${test.compilers} -XX:+UseSerialGC -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <forkCount>${failsafe.forks}</forkCount>
+          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
@@ -280,12 +227,6 @@
             <endWithNewline/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id><phase>verify</phase><goals><goal>check</goal></goals>
-            <configuration><skip>${skipAnalysis}</skip></configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -298,6 +239,91 @@
       <properties>
         <lint.extra>,-this-escape</lint.extra>
         <surefire.jvm.extra>--enable-native-access=ALL-UNNAMED</surefire.jvm.extra>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Uses the classes of an earlier build, and writes to none of them. So several checks can run side by side. -->
+      <id>built</id>
+      <properties>
+        <skipCompilation>true</skipCompilation>
+        <maven.resources.skip>true</maven.resources.skip>
+        <enforcer.skip>true</enforcer.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone, NullAway, and the checks of format and Javadoc. .ci/analysis runs them. -->
+      <id>analysis</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution><id>format</id><phase>test-compile</phase><goals><goal>check</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Static analysis is a second compilation, with a class path and an output folder of its own. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <dependencies>
+              <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></dependency>
+              <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>static-analysis</id>
+                <phase>test-compile</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <macrodef name="analyse">
+                      <attribute name="sources"/>
+                      <attribute name="classpath"/>
+                      <attribute name="nullaway"/>
+                      <element name="only" implicit="true" optional="true"/>
+                      <sequential>
+                        <delete dir="${project.build.directory}/analysis" quiet="true"/>
+                        <mkdir dir="${project.build.directory}/analysis"/>
+                        <javac srcdir="${project.basedir}" includes="@{sources}/**/*.java" excludes="**/module-info.java" sourcepath=""
+                               destdir="${project.build.directory}/analysis" classpathref="@{classpath}" release="${maven.compiler.release}"
+                               encoding="${project.build.sourceEncoding}" createMissingPackageInfoClass="false" includeantruntime="false" fork="true">
+                          <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile,-path${lint.extra}"/>
+                          <compilerarg value="-Werror"/>
+                          <compilerarg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms512m"/>
+                          <compilerarg value="-processorpath"/>
+                          <compilerarg pathref="maven.plugin.classpath"/>
+                          <compilerarg value="-XDcompilePolicy=simple"/>
+                          <compilerarg value="--should-stop=ifError=FLOW"/>
+                          <compilerarg value="-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:@{nullaway} -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED"/>
+                          <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED"/>
+                          <only/>
+                        </javac>
+                      </sequential>
+                    </macrodef>
+                    <analyse sources="src/main/java" classpath="maven.compile.classpath" nullaway="ERROR"/>
+                    <!-- Tests that are older than this check are exempt. .ci/analysis passes a pattern for the others. -->
+                    <analyse sources="src/test/java" classpath="maven.test.classpath" nullaway="OFF">
+                      <filename regex="${analysed.tests}"/>
+                    </analyse>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+      <properties>
+        <analysed.tests>^$</analysed.tests>
       </properties>
     </profile>
     <profile>

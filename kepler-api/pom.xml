@@ -20,31 +20,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Finds dead links and wrong tags in Javadoc. The javadoc plugin skips its check when only sources have changed.
-                 "missing" is left out, because it demands a line for each parameter, even where the name says everything. -->
-            <id>javadoc</id>
-            <phase>verify</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <skip>${skipAnalysis}</skip>
-              <target>
-                <javadoc destdir="${project.build.directory}/apidocs" classpathref="maven.compile.classpath"
-                         encoding="${project.build.sourceEncoding}" failonerror="true">
-                  <fileset dir="${project.build.sourceDirectory}" includes="**/*.java" excludes="module-info.java"/>
-                  <arg value="-Xdoclint:all,-missing"/>
-                  <arg value="-Werror"/>
-                  <arg value="-quiet"/>
-                </javadoc>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution><id>contract-suites</id><goals><goal>test-jar</goal></goals></execution>
@@ -52,4 +27,38 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>analysis</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Finds dead links and wrong tags in Javadoc. The javadoc plugin skips its check when only sources have changed.
+                     "missing" is left out, because it demands a line for each parameter, even where the name says everything. -->
+                <id>javadoc</id>
+                <phase>test-compile</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <javadoc destdir="${project.build.directory}/apidocs" classpathref="maven.compile.classpath"
+                             encoding="${project.build.sourceEncoding}" failonerror="true">
+                      <fileset dir="${project.build.sourceDirectory}" includes="**/*.java" excludes="module-info.java"/>
+                      <arg value="-Xdoclint:all,-missing"/>
+                      <arg value="-Werror"/>
+                      <arg value="-quiet"/>
+                    </javadoc>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -63,7 +63,6 @@
 
   <build>
     <plugins>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId></plugin>
       <plugin>
         <!-- A jar cannot set options of the JVM, so they lie beside it. -->
         <groupId>org.apache.maven.plugins</groupId>

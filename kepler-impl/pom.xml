@@ -9,7 +9,7 @@
   </parent>
   <artifactId>kepler-impl</artifactId>
   <name>KeplerFS implementation</name>
-  <description>Everything behind the API; exports no package and is found through ServiceLoader</description>
+  <description>Everything behind the API; found through ServiceLoader, and exports only its integrations with Spring and Micrometer</description>
 
   <dependencies>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId></dependency>
@@ -77,6 +77,7 @@
             <phase>process-resources</phase>
             <goals><goal>run</goal></goals>
             <configuration>
+              <skip>${skipCompilation}</skip>
               <target>
                 <property name="page" location="${project.build.outputDirectory}/kepler-page"/>
                 <unzip src="${org.webjars.npm:preact:jar}" dest="${page}/vendor/preact">

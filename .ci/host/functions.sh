@@ -23,7 +23,7 @@ maven() {
 
 # Installs the published modules into the local repository.
 install_libraries() {
-  maven -DskipTests -DskipAnalysis -pl '!kepler-examples' install "$@"
+  maven -DskipTests -pl '!kepler-examples' install "$@"
 }
 
 # Prints the class path of the host application. The arguments choose its profiles.

@@ -40,7 +40,7 @@ jobs:
           server-username: CENTRAL_USERNAME
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
-      - run: mvn -B -Prelease -DskipTests -DskipAnalysis -pl '!kepler-examples' deploy
+      - run: mvn -B -Prelease -DskipTests -pl '!kepler-examples' deploy
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
