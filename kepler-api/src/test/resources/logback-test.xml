@@ -5,6 +5,6 @@
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{20} - %msg%n</pattern></encoder>
   </appender>
   <!-- Simulated swarms damage packets by the thousand. -->
-  <logger name="io.keplerfs.swim.DropLog" level="ERROR"/>
+  <logger name="io.keplerfs.backend.swim.DropLog" level="ERROR"/>
   <root level="WARN"><appender-ref ref="FILE"/></root>
 </configuration>

@@ -43,5 +43,5 @@ module io.keplerfs.impl {
     provides io.keplerfs.KeplerProvider with
             io.keplerfs.node.NodeProvider;
     provides io.keplerfs.admin.SalvageProvider with
-            io.keplerfs.node.DirectorySalvageProvider;
+            io.keplerfs.node.salvage.DirectorySalvageProvider;
 }

@@ -2,7 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -3,7 +3,7 @@ package io.keplerfs.access;
 import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.Loop;
+import io.keplerfs.base.async.Loop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,12 +2,12 @@ package io.keplerfs.client;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.access.StoredKey;
+import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.wire.BucketNames;
-import io.keplerfs.wire.PercentEncoding;
 import java.util.Objects;
 import okhttp3.HttpUrl;
 

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerListener;
 import io.keplerfs.Subscription;
-import io.keplerfs.listen.Listeners;
+import io.keplerfs.base.async.Listeners;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ThreadFactory;

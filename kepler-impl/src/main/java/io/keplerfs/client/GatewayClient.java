@@ -5,7 +5,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
-import io.keplerfs.listen.CallbackExecutor;
+import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.keplerfs.client;
 
-import io.keplerfs.tls.Authorities;
+import io.keplerfs.base.net.Authorities;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

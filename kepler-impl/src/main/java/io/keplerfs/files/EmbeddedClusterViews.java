@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

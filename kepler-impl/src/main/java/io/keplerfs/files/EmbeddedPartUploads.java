@@ -7,7 +7,11 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
-import io.keplerfs.loop.Futures;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.files.write.FileJoiner;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 

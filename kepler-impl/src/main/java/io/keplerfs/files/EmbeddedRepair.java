@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
+import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.util.List;

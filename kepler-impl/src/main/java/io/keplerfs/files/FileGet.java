@@ -4,6 +4,12 @@ import io.keplerfs.Consistency;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.files.content.EmbeddedFileSnapshot;
+import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
@@ -20,7 +26,7 @@ record FileGet(
 
     /**
      * The stages of a get, in order. A small file is complete after them. For each chunk of a larger one, {@link
-     * FileRangeReader#next} runs when the caller needs its bytes.
+     * io.keplerfs.files.content.FileRangeReader#next} runs when the caller needs its bytes.
      *
      * @param name empty for the current version
      */

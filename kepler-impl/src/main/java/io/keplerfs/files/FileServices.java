@@ -1,18 +1,45 @@
 package io.keplerfs.files;
 
 import io.keplerfs.KeplerEvent;
-import io.keplerfs.loop.Loop;
-import io.keplerfs.register.HybridClock;
-import io.keplerfs.register.Registers;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.commit.BucketChanges;
+import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.content.RunningUploads;
+import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.context.LocalDisk;
+import io.keplerfs.files.context.ManifestCatchUp;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.fast.ConflictStore;
+import io.keplerfs.files.fast.FastWrites;
+import io.keplerfs.files.fast.FormerClusterFiles;
+import io.keplerfs.files.fast.HistoryDelivery;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.ChangeFeed;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.lookup.HistoryReader;
+import io.keplerfs.files.lookup.Lister;
+import io.keplerfs.files.lookup.SeenVersions;
+import io.keplerfs.files.write.ChunkedPut;
+import io.keplerfs.files.write.FileCommitter;
+import io.keplerfs.files.write.FileJoiner;
+import io.keplerfs.files.write.FileWriter;
+import io.keplerfs.files.write.PartUploadRecords;
+import io.keplerfs.files.write.Parts;
+import io.keplerfs.files.write.RoomCheck;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Views;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Makes the parts that all buckets of a node share. The description of the package tells how they work together. */
-final class FileServices {
+public final class FileServices {
     /** As many as the transfers that the gateway serves at a time. */
     static final int MOST_WORKER_UPLOADS = 64;
 
@@ -23,11 +50,11 @@ final class FileServices {
     final Loop loop;
     final RegisterReader registerReader;
     final ChunkReader chunks;
-    final CurrentVersionReader versions;
-    final BucketCatalog buckets;
+    public final CurrentVersionReader versions;
+    public final BucketCatalog buckets;
     final ManifestCommitter committer;
     final ConflictStore conflicts;
-    final FastWrites fastWrites;
+    public final FastWrites fastWrites;
     final RunningUploads uploads;
     final HistoryReader historyReader;
     final HistoryWriter historyWriter;

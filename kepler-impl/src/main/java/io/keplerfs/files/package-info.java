@@ -1,9 +1,9 @@
 /**
  * Files as one node serves them: puts, gets, deletes, listings, versions, fast writes and conflicts.
  *
- * <p>Every file has a register. The register's newest value is the current version of the file, a {@link Manifest}. It holds the
+ * <p>Every file has a register. The register's newest value is the current version of the file, a {@link io.keplerfs.files.format.Manifest}. It holds the
  * content of a small file. Larger files are stored in chunks, and the manifest lists the ids of these. A list that is too long for
- * the manifest is stored in index chunks. In a bucket that keeps versions, the value is a whole {@link History}.
+ * the manifest is stored in index chunks. In a bucket that keeps versions, the value is a whole {@link io.keplerfs.files.format.History}.
  *
  * <pre>
  * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)

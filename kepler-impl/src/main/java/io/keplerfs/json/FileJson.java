@@ -29,7 +29,6 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.Receipt;
 import io.keplerfs.VersionPage;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.wire.NotesJson;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.keplerfs.node;
 
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.ClusterFounding;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

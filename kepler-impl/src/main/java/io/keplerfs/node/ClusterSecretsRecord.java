@@ -1,9 +1,9 @@
 package io.keplerfs.node;
 
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Store;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.keplerfs.node;
 
-import io.keplerfs.loop.Loop;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import org.slf4j.Logger;

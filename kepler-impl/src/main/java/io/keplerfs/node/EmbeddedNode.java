@@ -13,6 +13,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;

@@ -2,16 +2,17 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.http.GatewayAccess;
-import io.keplerfs.http.GatewayOptions;
-import io.keplerfs.http.HttpGateway;
-import io.keplerfs.monitor.ClusterMonitor;
-import io.keplerfs.s3.S3Gateway;
-import io.keplerfs.tls.TlsIdentity;
+import io.keplerfs.base.net.TlsIdentity;
+import io.keplerfs.cluster.monitor.ClusterMonitor;
+import io.keplerfs.gateway.http.HttpGateway;
+import io.keplerfs.gateway.http.call.GatewayAccess;
+import io.keplerfs.gateway.http.call.GatewayOptions;
+import io.keplerfs.gateway.s3.S3Gateway;
+import io.keplerfs.gateway.web.WebOptions;
+import io.keplerfs.gateway.web.WebServer;
+import io.keplerfs.gateway.web.message.GatewayLimits;
+import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.values.Measure;
-import io.keplerfs.web.GatewayLimits;
-import io.keplerfs.web.WebOptions;
-import io.keplerfs.web.WebServer;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Starts the HTTP gateway and the S3 endpoint of a node on one {@link WebServer}. */
-final class Gateways {
+public final class Gateways {
     private static final Logger log = LoggerFactory.getLogger(Gateways.class);
 
     private final KeplerOptions options;

@@ -1,8 +1,8 @@
 package io.keplerfs.node;
 
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Store;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 
 /**
  * Stores the highest incarnation that this node has used. A restart with a lower one would leave the node dead for the others.

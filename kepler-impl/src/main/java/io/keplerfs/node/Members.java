@@ -1,18 +1,18 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerEvent;
-import io.keplerfs.listen.Listeners;
-import io.keplerfs.loop.Loop;
+import io.keplerfs.base.async.Listeners;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.ClusterMerge;
+import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.ClusterFounding;
-import io.keplerfs.view.ClusterMerge;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.view.Views;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -54,7 +54,7 @@ final class Members {
     }
 
     /**
-     * Records a change of a member. The eviction of a dead member does not begin here: {@link io.keplerfs.view.ViewProposer}
+     * Records a change of a member. The eviction of a dead member does not begin here: {@link io.keplerfs.cluster.view.ViewProposer}
      * polls the list of members twice a second and proposes a view without those that have been dead for long.
      */
     private void memberChanged(MemberInfo now) {

@@ -2,7 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.NodeHealth;
-import io.keplerfs.monitor.NodeMeasures;
+import io.keplerfs.cluster.monitor.NodeMeasures;
 import io.keplerfs.values.Measure;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

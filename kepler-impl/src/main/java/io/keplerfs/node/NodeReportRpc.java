@@ -1,15 +1,15 @@
 package io.keplerfs.node;
 
-import io.keplerfs.loop.Loop;
-import io.keplerfs.monitor.NodeReport;
-import io.keplerfs.repair.CopyReporter;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.monitor.NodeReport;
+import io.keplerfs.cluster.repair.CopyReporter;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.WireReader;
-import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

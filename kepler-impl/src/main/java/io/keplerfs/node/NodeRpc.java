@@ -1,9 +1,11 @@
 package io.keplerfs.node;
 
-import io.keplerfs.loop.Loop;
-import io.keplerfs.monitor.TrafficMeter;
-import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.monitor.TrafficMeter;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Message;
@@ -12,8 +14,6 @@ import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.MalformedMessageException;
-import io.keplerfs.wire.WireReader;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.keplerfs.node;
 
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,7 +2,7 @@ package io.keplerfs.spring;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.node.OptionalLibrary;
+import io.keplerfs.node.host.OptionalLibrary;
 import java.nio.file.Path;
 import java.util.List;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;

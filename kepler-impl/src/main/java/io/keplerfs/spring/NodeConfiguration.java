@@ -3,7 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.node.OptionalLibrary;
+import io.keplerfs.node.host.OptionalLibrary;
 import java.io.IOException;
 import java.time.Duration;
 import org.springframework.beans.factory.DisposableBean;

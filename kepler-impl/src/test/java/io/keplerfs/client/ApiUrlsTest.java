@@ -3,7 +3,7 @@ package io.keplerfs.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.keplerfs.wire.PercentEncoding;
+import io.keplerfs.base.wire.PercentEncoding;
 import java.util.Random;
 import okhttp3.HttpUrl;
 import org.junit.jupiter.api.Test;

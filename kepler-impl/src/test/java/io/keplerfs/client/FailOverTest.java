@@ -13,7 +13,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.register.Registers;
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;

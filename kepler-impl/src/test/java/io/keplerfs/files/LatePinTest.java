@@ -2,8 +2,8 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ChunkRef;
+import io.keplerfs.cluster.replication.ChunkHandoff;
+import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.values.ChunkId;

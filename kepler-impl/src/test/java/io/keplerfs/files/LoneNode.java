@@ -1,27 +1,30 @@
 package io.keplerfs.files;
 
-import io.keplerfs.register.HybridClock;
-import io.keplerfs.register.Registers;
-import io.keplerfs.replication.Bandwidth;
-import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ChunkWriter;
-import io.keplerfs.replication.ReplicationQueue;
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.replication.Bandwidth;
+import io.keplerfs.cluster.replication.ChunkHandoff;
+import io.keplerfs.cluster.replication.ChunkWriter;
+import io.keplerfs.cluster.replication.ReplicationQueue;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.Store;
-import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /** Makes the file services of a node that has joined no cluster, under virtual time. It can use its own disk only. */
-final class LoneNode {
+public final class LoneNode {
     private LoneNode() {}
 
-    static FileServices services(SimLoop world, Store store) {
+    public static FileServices services(SimLoop world, Store store) {
         SimProcess loop = new SimProcess(world, 0).founding();
         Rpc rpc = new SimNetwork(world, SimNetwork.Weather.FINE).attach(store.nodeId(), loop);
         CompletableFuture<HybridClock> clock = HybridClock.open(loop, store, store.nodeId());

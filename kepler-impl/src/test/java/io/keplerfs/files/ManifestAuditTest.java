@@ -14,14 +14,15 @@ import io.keplerfs.Conflict;
 import io.keplerfs.Durability;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.content.StreamChunker;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ class ManifestAuditTest {
     }
 
     private static List<String> warningsOf(Runnable story) {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.repair.VersionAudit");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.repair.VersionAudit");
         ListAppender<ILoggingEvent> heard = new ListAppender<>();
         heard.start();
         logger.addAppender(heard);

@@ -4,8 +4,8 @@ import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.chunks;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.ring.Ring;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;

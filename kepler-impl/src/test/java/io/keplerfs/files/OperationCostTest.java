@@ -1,17 +1,18 @@
 package io.keplerfs.files;
 
-import static io.keplerfs.rpc.MessageKind.ACCEPT;
-import static io.keplerfs.rpc.MessageKind.CHUNK_PUT;
-import static io.keplerfs.rpc.MessageKind.CONFIRM;
-import static io.keplerfs.rpc.MessageKind.PIN;
-import static io.keplerfs.rpc.MessageKind.PREPARE;
-import static io.keplerfs.rpc.MessageKind.QUERY;
-import static io.keplerfs.rpc.MessageKind.UNPIN;
-import static io.keplerfs.rpc.MessageKind.UPLOAD_STATE;
+import static io.keplerfs.cluster.rpc.MessageKind.ACCEPT;
+import static io.keplerfs.cluster.rpc.MessageKind.CHUNK_PUT;
+import static io.keplerfs.cluster.rpc.MessageKind.CONFIRM;
+import static io.keplerfs.cluster.rpc.MessageKind.PIN;
+import static io.keplerfs.cluster.rpc.MessageKind.PREPARE;
+import static io.keplerfs.cluster.rpc.MessageKind.QUERY;
+import static io.keplerfs.cluster.rpc.MessageKind.UNPIN;
+import static io.keplerfs.cluster.rpc.MessageKind.UPLOAD_STATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.RegisterRow;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.keplerfs.files;
 
 import com.google.common.reflect.Reflection;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.Store;
 import java.time.Duration;

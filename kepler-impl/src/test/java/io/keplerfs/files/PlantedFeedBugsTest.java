@@ -1,8 +1,6 @@
 package io.keplerfs.files;
 
-import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -11,15 +9,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlantedFeedBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            register/ChangeScan; shard.isMajority(answers.keySet()); true; ChangeFeedTest#theAnswerOfOneOwnerIsNotEnough
-            register/Registers; found.ballot().compareTo(seen) >= 0; true; ChangeFeedTest#aWriteThatOnlyOneOwnerHasIsReportedOrCanNeverHappen
-            view/RegisterTransfer; i < stamps.size(); false; ChangeFeedTest#newOwnersRepeatNothingThatWasReadLongAgo
-            register/ChangeCursor; CLOCK_MARGIN, Math::min; CLOCK_MARGIN, Math::max; ChangeFeedTest#anUnreadChangeIsFoundAfterAllItsOwnersWereReplaced
-            register/TombstoneRemovalRpc; stamp == 0 ||; true ||; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
-            register/ChangeBatch; && missesTombstones(); && false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
+            ChangeScan; shard.isMajority(answers.keySet()); true; ChangeFeedTest#theAnswerOfOneOwnerIsNotEnough
+            Registers; found.ballot().compareTo(seen) >= 0; true; ChangeFeedTest#aWriteThatOnlyOneOwnerHasIsReportedOrCanNeverHappen
+            RegisterTransfer; i < stamps.size(); false; ChangeFeedTest#newOwnersRepeatNothingThatWasReadLongAgo
+            ChangeCursor; CLOCK_MARGIN, Math::min; CLOCK_MARGIN, Math::max; ChangeFeedTest#anUnreadChangeIsFoundAfterAllItsOwnersWereReplaced
+            TombstoneRemovalRpc; stamp == 0 ||; true ||; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
+            ChangeBatch; && missesTombstones(); && false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
             """)
-    void aPlantedBugIsFound(String file, String right, String wrong, String test, @TempDir Path directory)
-            throws Exception {
-        PlantedSource.assertFound(file, right, wrong, test, directory);
+    void aPlantedBugIsFound(String file, String right, String wrong, String test) {
+        PlantedSource.assertFound(file, right, wrong, test);
     }
 }

@@ -2,11 +2,11 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
+import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.PatchedCode;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,101 +18,97 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PlantedJoinBugsTest {
     enum Bug {
         A_COPY_PINS_NOTHING(
-                "files/Join",
+                "Join",
                 "shared -> pinWaiting()",
                 "shared -> completedFuture(null)",
                 "JoinLifeCycleTest#aCopyMovesNoByteAndLivesAsLongAsItIsNeeded"),
         A_JOIN_PINS_NOTHING(
-                "files/Join",
+                "Join",
                 "return pinWaiting()",
                 "return completedFuture(null)",
                 "PartLifeCycleTest#theFileKeepsTheChosenPartsAndNothingElse"),
         INDEX_CHUNKS_ARE_NOT_PINNED(
-                "files/ChunkOffsets",
+                "ChunkOffsets",
                 "range(0, parts())",
                 "range(1, parts())",
                 "JoinLifeCycleTest#aLongJoinedFileIsReadCopiedSalvagedAndCollected"),
-        AN_EDGE_IS_CUT_WRONG(
-                "files/Join", "(int) from", "0", "JoinLifeCycleTest#aRangeKeepsItsInnerChunksAndTwoNewEdges"),
+        AN_EDGE_IS_CUT_WRONG("Join", "(int) from", "0", "JoinLifeCycleTest#aRangeKeepsItsInnerChunksAndTwoNewEdges"),
         A_PIN_WITHOUT_BYTES_COUNTS(
-                "replication/ChunkClient",
+                "ChunkClient",
                 "codes[at] == ChunkMessages.HAVE",
                 "true",
                 "JoinLifeCycleTest#aCopyOfLostChunksIsRefused"),
         ONE_OWNER_IS_ENOUGH(
-                "replication/StoredChunkPins",
+                "StoredChunkPins",
                 "write.hasEnough()",
                 "true",
                 "JoinLifeCycleTest#aCopyBringsBackChunksThatTooFewOwnersHold"),
         A_SILENT_OWNER_GETS_NO_HINT(
-                "files/Upload",
+                "Upload",
                 "note(chunk, write);",
                 "",
                 "JoinLifeCycleTest#anOwnerThatMissedTheCopyGetsItsPinsFromTheQueue"),
         THE_AUDIT_SKIPS_PARTS(
-                "files/ChunkedVersion",
+                "ChunkedVersion",
                 "!BucketRecord.holdsManifest(key)",
                 "key.bucket().startsWith(\"$\")",
                 "JoinLifeCycleTest#theAuditKnowsTheChunksOfJoinedFilesAndOfParts"),
         DELETED_PARTS_KEEP_THEIR_PINS(
-                "files/BucketRecord",
+                "BucketRecord",
                 "PartUploadName.isPart(key)",
                 "false",
                 "PartLifeCycleTest#theFileKeepsTheChosenPartsAndNothingElse"),
         A_LATE_PART_IS_ACKNOWLEDGED(
-                "files/Parts",
+                "Parts",
                 "file -> requireOpen(name, timeout)",
                 "file -> completedFuture(null)",
                 "PartLifeCycleTest#aPartThatArrivesAfterTheAbortIsRefusedAndSwept"),
         A_REPLACED_PART_IS_LEFT_OUT(
-                "files/PartCompletion",
+                "PartCompletion",
                 "left.isEmpty()",
                 "true",
                 "PartLifeCycleTest#aPartThatIsReplacedDuringTheCompletionIsNeverLeftOut"),
         TWO_COMPLETIONS_WIN(
-                "files/PartUploadRecords", ".filter(condition)", "", "PartLifeCycleTest#twoCompletionsWriteOneVersion"),
+                "PartUploadRecords", ".filter(condition)", "", "PartLifeCycleTest#twoCompletionsWriteOneVersion"),
         THE_COMMIT_HAS_NO_LAST_BALLOT(
-                "files/PartCompletion",
+                "PartCompletion",
                 "PartUploadRecords.ballotsOf(attempt)",
                 "BallotWindow.ANY",
                 "PartLifeCycleTest#aPausedNodeWritesNothingAfterAnAbort"),
         A_COMMIT_IS_SETTLED_TOO_EARLY(
-                "files/PartUploadRecords",
+                "PartUploadRecords",
                 "BallotWindow.from(ballotsOf(attempt).belowTime())",
                 "BallotWindow.ANY",
                 "PartLifeCycleTest#anAbortWaitsForASlowCommit"),
         A_LOST_COMMIT_COUNTS_AS_DONE(
-                "files/PartUploadRecords",
+                "PartUploadRecords",
                 "resolved.fate()",
                 "WriteFateResult.Fate.CURRENT",
                 "PartLifeCycleTest#anotherNodeFinishesWhatADeadOneBegan"),
         A_COMMIT_COUNTS_AS_LOST(
-                "files/PartUploadRecords",
+                "PartUploadRecords",
                 "resolved.fate()",
                 "WriteFateResult.Fate.NEVER",
                 "PartLifeCycleTest#anotherNodeFinishesWhatADeadOneBegan"),
         A_COMMIT_IN_DOUBT_IS_FORGOTTEN(
-                "files/PartCompletion",
+                "PartCompletion",
                 "earlier.choice().equals(choice)",
                 "false",
                 "PartLifeCycleTest#aFileThatWasWrittenAndReplacedDoesNotComeBack"),
         THE_SWEEP_LEAVES_PARTS(
-                "files/PartSweep",
+                "PartSweep",
                 "key -> ended &&",
                 "key -> false &&",
                 "PartLifeCycleTest#aPartThatArrivesAfterTheAbortIsRefusedAndSwept"),
         THE_SWEEP_DELETES_OPEN_PARTS(
-                "files/PartSweep",
-                "key -> ended &&",
-                "key ->",
-                "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
+                "PartSweep", "key -> ended &&", "key ->", "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         A_PART_DOES_NOT_PUT_OFF_THE_EXPIRY(
-                "files/Parts",
+                "Parts",
                 "records.touch(name, record, timeout)",
                 "completedFuture(null)",
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         NOTHING_EXPIRES(
-                "files/PartUploadRecords",
+                "PartUploadRecords",
                 "expiryMillis(record) <= loop.time().millis()",
                 "false",
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart");
@@ -132,15 +128,17 @@ class PlantedJoinBugsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aPlantedBugIsFound(Bug bug, @TempDir Path directory) throws Exception {
-        PlantedSource.assertFound(bug.file, bug.right, bug.wrong, bug.test, directory);
+    void aPlantedBugIsFound(Bug bug) {
+        PlantedSource.assertFound(bug.file, bug.right, bug.wrong, bug.test);
     }
 
     @Test
-    void withoutABugTheSameRunnerFindsNothing(@TempDir Path empty) throws Exception {
+    void withoutABugTheSameRunnerFindsNothing() {
+        Bug any = Bug.values()[0];
+        PatchedCode unchanged = Patch.replacing(any.file, any.right, any.right).plant();
         for (String test :
                 Stream.of(Bug.values()).map(bug -> bug.test).distinct().toList()) {
-            assertThat(PlantedSource.failureOf(test, empty)).as(test).isEmpty();
+            assertThat(PlantedSource.failureOf(test, unchanged)).as(test).isEmpty();
         }
     }
 }

@@ -1,8 +1,6 @@
 package io.keplerfs.files;
 
-import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -11,24 +9,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlantedReleaseBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            files/ReplacedVersionCleanup; decided ||; true ||; ChunkLifeCycleTest#aVersionThatIsCommittedAfterAnOwnerHasReplacedItKeepsItsChunks
-            files/ReplacedVersionCleanup; needed -> needed; needed -> false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
-            files/ReplacedVersionCleanup; return dropped; return false; FastWriteStoriesTest#theChunksOfADroppedConflictAreCollectedWithinHours
-            files/ConflictStore; Manifest.isOf(record.loser(), upload); false; ReleaseTest#theLoserOfAConflictIsKeptWhileItsOnlyCopyIsAway
-            files/UploadCommit; else if (mayAppear); else if (mayAppear = false); ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
-            files/UploadCommit; else if (mayAppear); else if (false); ReleaseTest#aCommitInDoubtThatNeverAppearsIsReleasedSoon
-            files/UploadCommit; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentGetsItsChunkFromTheQueue
-            files/Upload; write.awaited().isDone(); true; OperationCostTest#aPutWritesNoHintForAnOwnerThatIsALittleSlower
-            replication/UploadReferences; released == 0; false; LatePinTest#aPinThatArrivesAfterItsOnlyUnpinLeavesNothingForEver
-            repair/VersionAudit; current ? answered; false ? answered; ReleaseTest#theWalkRenewsTheReferencesOfACurrentVersion
-            repair/VersionAudit; current ? answered; true ? answered; ReleaseTest#theWalkRenewsNothingThatItCannotProveCurrent
-            repair/OldReferenceCheck; apply(verdict, pin); apply(UploadNeedCheck.Verdict.NOT_NEEDED, pin); ReleaseTest#aFileKeepsItsChunksWhileNoWalkRuns
-            register/TombstoneRemovalRpc; shardOf(key).equals(shard); false; TombstoneSweepTest#aPendingWriteKeepsItsTombstoneInALaterBatch
-            register/TombstoneRemovalRpc; shardOf(row.key()).equals(shard); false; TombstoneSweepTest#aFormerOwnerLosesItsRowInALaterBatch
-            register/TombstoneRemovalRpc; List.of(), true; List.of(), false; TombstoneSweepTest#aSilentMemberKeepsEveryBatch
+            ReplacedVersionCleanup; decided ||; true ||; ChunkLifeCycleTest#aVersionThatIsCommittedAfterAnOwnerHasReplacedItKeepsItsChunks
+            ReplacedVersionCleanup; needed -> needed; needed -> false; ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
+            ReplacedVersionCleanup; return dropped; return false; FastWriteStoriesTest#theChunksOfADroppedConflictAreCollectedWithinHours
+            ConflictStore; Manifest.isOf(record.loser(), upload); false; ReleaseTest#theLoserOfAConflictIsKeptWhileItsOnlyCopyIsAway
+            UploadCommit; else if (mayAppear); else if (mayAppear = false); ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
+            UploadCommit; else if (mayAppear); else if (false); ReleaseTest#aCommitInDoubtThatNeverAppearsIsReleasedSoon
+            UploadCommit; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentGetsItsChunkFromTheQueue
+            Upload; write.awaited().isDone(); true; OperationCostTest#aPutWritesNoHintForAnOwnerThatIsALittleSlower
+            UploadReferences; released == 0; false; LatePinTest#aPinThatArrivesAfterItsOnlyUnpinLeavesNothingForEver
+            VersionAudit; current ? answered; false ? answered; ReleaseTest#theWalkRenewsTheReferencesOfACurrentVersion
+            VersionAudit; current ? answered; true ? answered; ReleaseTest#theWalkRenewsNothingThatItCannotProveCurrent
+            OldReferenceCheck; apply(verdict, pin); apply(UploadNeedCheck.Verdict.NOT_NEEDED, pin); ReleaseTest#aFileKeepsItsChunksWhileNoWalkRuns
+            TombstoneRemovalRpc; shardOf(key).equals(shard); false; TombstoneSweepTest#aPendingWriteKeepsItsTombstoneInALaterBatch
+            TombstoneRemovalRpc; shardOf(row.key()).equals(shard); false; TombstoneSweepTest#aFormerOwnerLosesItsRowInALaterBatch
+            TombstoneRemovalRpc; List.of(), true; List.of(), false; TombstoneSweepTest#aSilentMemberKeepsEveryBatch
             """)
-    void aPlantedBugIsFound(String file, String right, String wrong, String test, @TempDir Path directory)
-            throws Exception {
-        PlantedSource.assertFound(file, right, wrong, test, directory);
+    void aPlantedBugIsFound(String file, String right, String wrong, String test) {
+        PlantedSource.assertFound(file, right, wrong, test);
     }
 }

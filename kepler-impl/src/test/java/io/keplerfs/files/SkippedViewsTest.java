@@ -2,15 +2,15 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

@@ -2,7 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.TombstoneRemovalRpc;
-import io.keplerfs.repair.TombstoneSweep;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.repair.TombstoneSweep;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;

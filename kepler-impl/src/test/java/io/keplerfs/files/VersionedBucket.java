@@ -14,6 +14,8 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.History;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;

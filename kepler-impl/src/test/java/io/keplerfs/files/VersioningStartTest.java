@@ -10,7 +10,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;

@@ -7,8 +7,11 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
-import io.keplerfs.register.HybridClock;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimNetwork.Weather;
@@ -21,9 +24,6 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.wire.WireWriter;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** Runs nodes under virtual time, for tests that follow chunks through their life. Nodes are counted from 1. */
-final class VirtualCluster {
+public final class VirtualCluster {
     static final String BUCKET = "files";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     /** An hour of a real cluster is a minute here, and a day is ten minutes, because days make long traces. */
@@ -59,11 +59,11 @@ final class VirtualCluster {
             DAY.multipliedBy(30));
 
     final SimLoop loop;
-    final SimNetwork network;
+    public final SimNetwork network;
     final List<VirtualNode> nodes = new ArrayList<>();
     private final VirtualNode.World world;
 
-    VirtualCluster(int size) {
+    public VirtualCluster(int size) {
         this(size, "NONE");
     }
 
@@ -155,7 +155,7 @@ final class VirtualCluster {
                 .toList();
     }
 
-    VirtualNode node(int number) {
+    public VirtualNode node(int number) {
         return nodes.get(number - 1);
     }
 
@@ -179,7 +179,7 @@ final class VirtualCluster {
         assertThat(loop.runUntil(condition, PATIENCE)).isTrue();
     }
 
-    <T> T await(CompletableFuture<T> future) {
+    public <T> T await(CompletableFuture<T> future) {
         assertThat(loop.runUntil(future::isDone, PATIENCE)).as("done in time").isTrue();
         return future.join();
     }
@@ -188,11 +188,11 @@ final class VirtualCluster {
     Throwable failureOf(CompletableFuture<?> future) {
         assertThat(loop.runUntil(future::isDone, PATIENCE)).isTrue();
         assertThat(future).isCompletedExceptionally();
-        return future.handle((result, failure) -> io.keplerfs.loop.CompletionFailures.unwrap(failure))
+        return future.handle((result, failure) -> io.keplerfs.base.async.CompletionFailures.unwrap(failure))
                 .join();
     }
 
-    static byte[] content(int seed) {
+    public static byte[] content(int seed) {
         byte[] bytes = new byte[3 * VirtualNode.CHUNK + 50];
         new Random(seed).nextBytes(bytes);
         return bytes;
@@ -215,7 +215,7 @@ final class VirtualCluster {
         return node(node).bucket().putAsync(key, new ByteArrayInputStream(content), options);
     }
 
-    FileInfo put(int node, String key, byte[] content) {
+    public FileInfo put(int node, String key, byte[] content) {
         return await(putLater(node, key, content));
     }
 
@@ -223,7 +223,7 @@ final class VirtualCluster {
         await(node(node).bucket().deleteAsync(key, DeleteOptions.defaults()));
     }
 
-    byte[] get(int node, String key) {
+    public byte[] get(int node, String key) {
         FileSnapshot snapshot = await(node(node).bucket().snapshotAsync(key, GetOptions.defaults()));
         return await(snapshot.readAsync(0, (int) snapshot.info().sizeBytes()));
     }

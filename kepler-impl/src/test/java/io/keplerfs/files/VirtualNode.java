@@ -6,41 +6,46 @@ import io.keplerfs.Bucket;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.memory.MemoryStore;
-import io.keplerfs.register.AcceptorServer;
-import io.keplerfs.register.HybridClock;
-import io.keplerfs.register.Registers;
-import io.keplerfs.register.TombstoneRemovalRpc;
-import io.keplerfs.repair.AntiEntropy;
-import io.keplerfs.repair.ChunkExplainer;
-import io.keplerfs.repair.Drain;
-import io.keplerfs.repair.GarbageCollector;
-import io.keplerfs.repair.Handover;
-import io.keplerfs.repair.ManifestAudit;
-import io.keplerfs.repair.OwnershipChange;
-import io.keplerfs.repair.RepairContext;
-import io.keplerfs.repair.RetentionTimes;
-import io.keplerfs.replication.Bandwidth;
-import io.keplerfs.replication.ChunkHandoff;
-import io.keplerfs.replication.ChunkServer;
-import io.keplerfs.replication.ChunkWriter;
-import io.keplerfs.replication.ReplicationQueue;
-import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.cluster.register.AcceptorServer;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.repair.ChunkExplainer;
+import io.keplerfs.cluster.repair.Drain;
+import io.keplerfs.cluster.repair.GarbageCollector;
+import io.keplerfs.cluster.repair.Handover;
+import io.keplerfs.cluster.repair.ManifestAudit;
+import io.keplerfs.cluster.repair.OwnershipChange;
+import io.keplerfs.cluster.repair.compare.AntiEntropy;
+import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.replication.Bandwidth;
+import io.keplerfs.cluster.replication.ChunkHandoff;
+import io.keplerfs.cluster.replication.ChunkServer;
+import io.keplerfs.cluster.replication.ChunkWriter;
+import io.keplerfs.cluster.replication.ReplicationQueue;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.RegisterTransfer;
+import io.keplerfs.cluster.view.ViewAdmin;
+import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.cluster.view.ViewPolicy;
+import io.keplerfs.cluster.view.ViewProposer;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
+import io.keplerfs.files.context.ApplicationCalls;
+import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.ClusterFounding;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.RegisterTransfer;
-import io.keplerfs.view.ViewAdmin;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.view.ViewPolicy;
-import io.keplerfs.view.ViewProposer;
-import io.keplerfs.view.Views;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +59,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Runs a whole node without sockets, disk and gateway, under virtual time. Its store survives restarts. */
-final class VirtualNode {
+public final class VirtualNode {
     private static final ViewPolicy POLICY = new ViewPolicy(Duration.ofMinutes(10), true, OptionalInt.empty());
 
     static final int CHUNK = 100;
@@ -86,7 +91,7 @@ final class VirtualNode {
     ClusterFounding founding;
     Rpc rpc;
     TombstoneRemovalRpc tombstones;
-    EmbeddedCluster cluster;
+    public EmbeddedCluster cluster;
     AntiEntropy antiEntropy;
     ViewAdmin viewAdmin;
     NodeContext parts;
@@ -228,7 +233,7 @@ final class VirtualNode {
         return !process.isDead();
     }
 
-    NodeId id() {
+    public NodeId id() {
         return info.id();
     }
 
@@ -240,7 +245,7 @@ final class VirtualNode {
         return store;
     }
 
-    Bucket bucket() {
+    public Bucket bucket() {
         return cluster.bucket(VirtualCluster.BUCKET);
     }
 }

@@ -5,9 +5,11 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -33,9 +35,6 @@ class LayersTest {
             .withImportOption(location -> !location.contains("/spi/contract/"))
             .importPackages("io.keplerfs");
 
-    /** The packages of this module that each package may use. Each may use kepler-api and itself. */
-    private static final Map<String, List<String>> LAYERS = layers();
-
     private static final List<String> API = List.of("values", "spi", "admin");
 
     /** The packages of kepler-api that each of them may use. All but {@code values} may also use the root package. */
@@ -55,47 +54,67 @@ class LayersTest {
             "jdbc",
             List.of());
 
-    private static final List<String> ENTRY_POINTS = List.of("web", "http", "s3", "client", "spring");
+    /** The layers that each layer may use. A layer is a package with its children, and may also use kepler-api. */
+    private static final Map<String, List<String>> LAYERS = layers();
+
+    private static final List<String> ENTRY_POINTS =
+            List.of("gateway.web", "gateway.http", "gateway.s3", "client", "spring");
+
+    /**
+     * The types below a layer's own package that other layers may use. All others are public only for their neighbours, and the
+     * compiler cannot tell the difference.
+     */
+    private static final Map<String, String> USED_FROM_OUTSIDE = Map.ofEntries(
+            entry("backend.disk.directory", "DiskOptions PrivateFiles"),
+            entry(
+                    "cluster.register.value",
+                    "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue Summary"
+                            + " WriteFateResult"),
+            entry("cluster.repair.compare", "AntiEntropy"),
+            entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
+            entry("files.cleanup", "ReplacedVersionCleanup"),
+            entry("files.content", "EmbeddedFileSnapshot"),
+            entry("files.context", "ApplicationCalls AsyncSemaphore CallWatcher ChunkBufferPool NodeContext"),
+            entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
+            entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
+            entry(
+                    "gateway.web.message",
+                    "BodyParts BodyPipe BodyReceiver ByteRange CollectedBody DiscardedBody GatewayLimits HttpDate"
+                            + " Problem RangeRequest RefusedRequestException Reply RequestText RequestValidator"),
+            entry("node.host", "OptionalLibrary"));
+
+    private static final int MOST_TOP_PACKAGES = 12;
+    private static final int MOST_CLASSES_IN_A_PACKAGE = 40;
 
     private static Map<String, List<String>> layers() {
         Map<String, List<String>> layers = new LinkedHashMap<>();
-        layers.put("values", List.of());
-        layers.put("spi", List.of());
-        layers.put("settings", List.of());
-        layers.put("admin", List.of());
-        layers.put("lock", List.of());
-        layers.put("junit", List.of());
-        layers.put("nio", List.of());
-        layers.put("jdbc", List.of());
-        layers.put("fatal", List.of());
-        layers.put("jfr", List.of());
-        layers.put("micrometer", List.of());
-        layers.put("loop", List.of());
-        layers.put("wire", List.of());
-        layers.put("listen", List.of());
-        layers.put("tls", List.of());
-        layers.put("lobby", List.of());
-        layers.put("policy", List.of());
-        layers.put("ring", List.of("wire"));
-        layers.put("rpc", List.of("loop", "wire"));
-        List<String> pure = List.of("loop", "wire", "ring", "rpc");
-        layers.put("swim", List.of("loop", "wire", "lobby"));
-        layers.put("tcp", List.of("loop", "wire", "lobby", "tls"));
-        layers.put("disk", List.of("wire"));
-        layers.put("memory", List.of("wire"));
-        layers.put("json", List.of("wire"));
-        layers.put("access", List.of("loop", "wire", "json"));
-        layers.put("register", pure);
-        layers.put("monitor", with(pure, "register"));
-        layers.put("view", with(pure, "register", "monitor"));
-        layers.put("replication", with(pure, "register", "view"));
-        layers.put("repair", with(pure, "register", "view", "replication", "monitor"));
-        layers.put("files", with(pure, "register", "view", "replication", "repair", "access"));
-        layers.put("web", List.of("loop", "wire", "monitor"));
-        layers.put("http", List.of("loop", "web", "access", "json", "wire", "monitor"));
-        layers.put("s3", List.of("loop", "web", "access", "policy", "wire"));
-        layers.put("client", List.of("access", "json", "wire", "listen", "tls"));
-        layers.put("spring", List.of("node", "micrometer", "wire", "settings"));
+        Stream.concat(API_LAYERS.keySet().stream().sorted(), Stream.of("junit", "micrometer"))
+                .forEach(name -> layers.put(name, List.of()));
+        layers.put("base.async", List.of());
+        layers.put("base.wire", List.of());
+        layers.put("base.net", List.of());
+        List<String> base = List.of("base.async", "base.wire");
+        layers.put("backend.swim", with(base, "base.net"));
+        layers.put("backend.tcp", with(base, "base.net"));
+        layers.put("backend.disk", base);
+        layers.put("backend.memory", base);
+        layers.put("cluster.ring", List.of("base.wire"));
+        layers.put("cluster.rpc", base);
+        List<String> pure = with(base, "cluster.ring", "cluster.rpc");
+        layers.put("cluster.register", pure);
+        layers.put("cluster.monitor", with(pure, "cluster.register"));
+        layers.put("cluster.view", with(pure, "cluster.register", "cluster.monitor"));
+        List<String> owned = with(pure, "cluster.register", "cluster.view");
+        layers.put("cluster.replication", owned);
+        layers.put("cluster.repair", with(owned, "cluster.replication", "cluster.monitor"));
+        layers.put("json", List.of("base.wire"));
+        layers.put("access", with(base, "json"));
+        layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access"));
+        layers.put("client", with(base, "base.net", "access", "json"));
+        layers.put("gateway.web", with(base, "cluster.monitor"));
+        layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
+        layers.put("gateway.s3", with(base, "gateway.web", "access"));
+        layers.put("spring", List.of("node", "micrometer", "base.wire", "settings"));
         return layers;
     }
 
@@ -119,7 +138,6 @@ class LayersTest {
     private static ArchRule mayUseOnly(String layer, List<String> allowed) {
         String[] forbidden = Stream.concat(LAYERS.keySet().stream(), Stream.of("node"))
                 .filter(name -> !name.equals(layer)
-                        && !name.equals("fatal")
                         && !allowed.contains(name)
                         && !apiOf(layer).contains(name))
                 .map(name -> "io.keplerfs." + name + "..")
@@ -135,16 +153,76 @@ class LayersTest {
 
     @Test
     void everyPackageBelongsToALayer() {
-        List<String> packages = MAIN.stream()
-                .map(JavaClass::getPackageName)
-                .filter(name -> !name.equals("io.keplerfs"))
-                .map(name -> name.substring("io.keplerfs.".length()))
-                .distinct()
-                .collect(Collectors.toList());
-        packages.removeAll(LAYERS.keySet());
-        packages.remove("node");
+        assertThat(MAIN.stream()
+                        .filter(LayersTest::isTopLevel)
+                        .map(LayersTest::packageOf)
+                        .filter(name -> !name.isEmpty() && layerOf(name).isEmpty()))
+                .isEmpty();
+    }
 
-        assertThat(packages).isEmpty();
+    @Test
+    void noPackageUsesItsParent() {
+        assertThat(dependencies()
+                        .filter(use -> !packageOf(use.getTargetClass()).isEmpty())
+                        .filter(use ->
+                                packageOf(use.getOriginClass()).startsWith(packageOf(use.getTargetClass()) + "."))
+                        .map(Dependency::getDescription))
+                .isEmpty();
+    }
+
+    @Test
+    void theInsideOfALayerStaysInside() {
+        assertThat(dependencies().filter(LayersTest::reachesInside).map(Dependency::getDescription))
+                .isEmpty();
+    }
+
+    private static boolean reachesInside(Dependency use) {
+        JavaClass target = use.getTargetClass().getBaseComponentType();
+        String inner = packageOf(target);
+        String layer = layerOf(inner);
+        String topLevelName = target.getName().replaceAll(".*\\.|\\$.*", "");
+        return !layer.equals(inner)
+                && !layer.equals(layerOf(packageOf(use.getOriginClass())))
+                && !List.of(USED_FROM_OUTSIDE.getOrDefault(inner, "").split(" "))
+                        .contains(topLevelName);
+    }
+
+    @Test
+    void thePackagesOfThisModuleAreFewAndSmall() {
+        Map<String, Long> sizes = MAIN.stream()
+                .filter(LayersTest::isTopLevel)
+                .map(LayersTest::packageOf)
+                .filter(name -> !name.isEmpty() && !API_LAYERS.containsKey(name) && !name.equals("junit"))
+                .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
+
+        assertThat(sizes)
+                .allSatisfy(
+                        (name, classes) -> assertThat(classes).as(name).isLessThanOrEqualTo(MOST_CLASSES_IN_A_PACKAGE));
+        assertThat(sizes.keySet().stream().map(name -> name.split("\\.")[0]).distinct())
+                .hasSizeLessThanOrEqualTo(MOST_TOP_PACKAGES);
+    }
+
+    private static Stream<Dependency> dependencies() {
+        return MAIN.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .filter(use -> use.getTargetClass().getPackageName().startsWith("io.keplerfs"));
+    }
+
+    private static boolean isTopLevel(JavaClass type) {
+        return type.isTopLevelClass() && !type.getSimpleName().equals("package-info");
+    }
+
+    /** The name below {@code io.keplerfs}. It is empty for the root package of the API. */
+    private static String packageOf(JavaClass type) {
+        return type.getPackageName().replaceFirst("io\\.keplerfs\\.?", "");
+    }
+
+    /** Empty if the package belongs to none. */
+    private static String layerOf(String packageName) {
+        return Stream.concat(LAYERS.keySet().stream(), Stream.of("node"))
+                .filter(layer -> (packageName + ".").startsWith(layer + "."))
+                .findFirst()
+                .orElse("");
     }
 
     @Test
@@ -194,7 +272,8 @@ class LayersTest {
     }
 
     private static final DescribedPredicate<JavaClass> BELOW_NODE = resideInAPackage("io.keplerfs..")
-            .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.node..")))
+            .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.node..")
+                    .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.node.jfr")))))
             // Stands above the node, as an application does.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.spring..")))
             // Supplies time and randomness to leases, the only part of kepler-api that acts by itself.

@@ -9,7 +9,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Released;
 import io.keplerfs.TlsFiles;
-import io.keplerfs.tls.OpenSsl;
+import io.keplerfs.base.net.OpenSsl;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -9,7 +9,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.memory.MemoryStore;
+import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.disk.MountedDisk;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.backend.disk.MountedDisk;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
 import java.nio.file.Files;

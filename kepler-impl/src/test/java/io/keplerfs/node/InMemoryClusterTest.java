@@ -29,7 +29,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;

@@ -10,7 +10,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.files.SalvagedVersionReader;
+import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.nio.charset.StandardCharsets;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.node.host.AdvertisedHost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

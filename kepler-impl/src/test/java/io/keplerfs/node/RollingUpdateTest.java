@@ -16,7 +16,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.memory.MemoryStore;
+import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -108,7 +108,7 @@ class RollingUpdateTest {
     @Test
     void theLogWarnsWhenAnEmptyNodeTakesThePlaceOfAnOlderOne() throws Exception {
         startThree();
-        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.view.Views");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.view.Views");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;

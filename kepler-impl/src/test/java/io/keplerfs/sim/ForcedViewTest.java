@@ -2,10 +2,10 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewAdmin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

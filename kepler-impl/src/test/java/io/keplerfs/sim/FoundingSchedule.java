@@ -1,8 +1,10 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.Registers;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.ClusterCard;
@@ -13,8 +15,6 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.view.ClusterFounding;
-import io.keplerfs.view.Ownership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,7 +2,10 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.cluster.view.Views;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
@@ -10,9 +13,6 @@ import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.ClusterFounding;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.keplerfs.sim;
 
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.history.Linearizability;
 import io.keplerfs.history.Operation;
-import io.keplerfs.register.RegisterValue;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.HybridClock;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;

@@ -68,6 +68,11 @@ public final class Patch {
         return new Patch(name, read(theOnly(name + SUFFIX, PATCHES.get())));
     }
 
+    /** A patch of one line, for a test that lists its bugs itself. */
+    public static Patch replacing(String className, String right, String wrong) {
+        return new Patch(className + ": " + wrong, "@@ " + className + "\n-" + right + "\n+" + wrong);
+    }
+
     static List<String> names() {
         return PATCHES.get().stream()
                 .map(file -> file.getFileName().toString().replace(SUFFIX, ""))

@@ -2,7 +2,7 @@ package io.keplerfs.sim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.keplerfs.register.Registers;
+import io.keplerfs.cluster.register.Registers;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

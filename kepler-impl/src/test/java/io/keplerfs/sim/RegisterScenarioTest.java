@@ -6,11 +6,11 @@ import static io.keplerfs.sim.SimCluster.id;
 import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.WriteFateResult;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.PlantedBugs.TransferBug;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.sim.SimStore.DiskBug;

@@ -1,6 +1,6 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.RegisterValue;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.sim.History.Call;
 import io.keplerfs.sim.History.Kind;
 import io.keplerfs.sim.History.Result;

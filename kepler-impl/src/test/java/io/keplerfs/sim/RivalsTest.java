@@ -4,9 +4,9 @@ import static io.keplerfs.sim.SimCluster.KEY;
 import static io.keplerfs.sim.SimCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.RegisterValue;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.keplerfs.sim;
 
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
-import io.keplerfs.register.BallotWindow;
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.ReadResult;
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.Registers;
-import io.keplerfs.register.WriteFateResult;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.sim.History.Call;
 import io.keplerfs.sim.History.Kind;
 import io.keplerfs.sim.History.Result;

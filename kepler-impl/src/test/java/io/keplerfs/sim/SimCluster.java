@@ -2,10 +2,10 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.RegisterValue;
-import io.keplerfs.register.Registers;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;

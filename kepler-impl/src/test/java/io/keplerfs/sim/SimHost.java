@@ -1,6 +1,6 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.Registers;
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.values.NodeId;
 import org.jspecify.annotations.Nullable;
 

@@ -1,15 +1,15 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.rpc.MessageKind;
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.base.wire.BufferPool;
+import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.BufferPool;
-import io.keplerfs.wire.LentBuffer;
-import io.keplerfs.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumMap;

@@ -1,12 +1,12 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.AcceptorServer;
-import io.keplerfs.register.DamagedRegisters;
-import io.keplerfs.register.HybridClock;
-import io.keplerfs.register.OwnerSets;
-import io.keplerfs.register.Registers;
-import io.keplerfs.register.TombstoneRemovalRpc;
-import io.keplerfs.rpc.Rpc;
+import io.keplerfs.cluster.register.AcceptorServer;
+import io.keplerfs.cluster.register.DamagedRegisters;
+import io.keplerfs.cluster.register.OwnerSets;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.keplerfs.sim;
 
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.View;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;

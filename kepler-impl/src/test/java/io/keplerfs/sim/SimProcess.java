@@ -1,7 +1,7 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.loop.ClusterTime;
-import io.keplerfs.loop.Loop;
+import io.keplerfs.base.async.ClusterTime;
+import io.keplerfs.base.async.Loop;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;

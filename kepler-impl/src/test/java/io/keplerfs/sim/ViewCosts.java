@@ -2,18 +2,18 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.wire.WireWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;

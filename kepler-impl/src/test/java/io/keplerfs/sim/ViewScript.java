@@ -1,11 +1,12 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.ChangeFunction;
-import io.keplerfs.register.ChangeResult;
-import io.keplerfs.register.Registers;
-import io.keplerfs.ring.Ring;
-import io.keplerfs.ring.RingMember;
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.ring.RingMember;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.spi.MemberInfo;
@@ -14,7 +15,6 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.view.Ownership;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,10 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.register.RegisterValue;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.cluster.view.Views;
 import io.keplerfs.sim.History.Call;
 import io.keplerfs.sim.History.Kind;
 import io.keplerfs.sim.History.Result;
@@ -11,10 +15,6 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.View;
-import io.keplerfs.view.ViewMember;
-import io.keplerfs.view.Views;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -131,7 +131,7 @@ final class ViewSimulation implements ViewNode.World {
     }
 
     /** Makes moves slow, so that much happens in them, and lets nodes disagree for longer. */
-    private double slowness(io.keplerfs.rpc.MessageKind kind, double pull, double news) {
+    private double slowness(io.keplerfs.cluster.rpc.MessageKind kind, double pull, double news) {
         return random.nextDouble()
                 * switch (kind) {
                     case SYNC_PULL -> pull;

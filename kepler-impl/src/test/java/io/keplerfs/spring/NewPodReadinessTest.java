@@ -7,7 +7,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.memory.MemoryStore;
+import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;

@@ -1,5 +1,7 @@
 package io.keplerfs.cli.bench;
 
+import io.keplerfs.cli.bench.target.Processes;
+import io.keplerfs.cli.bench.target.StopSignal;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;

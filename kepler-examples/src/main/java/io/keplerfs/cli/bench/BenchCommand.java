@@ -1,5 +1,7 @@
 package io.keplerfs.cli.bench;
 
+import io.keplerfs.cli.bench.target.Description;
+import io.keplerfs.cli.bench.target.StopSignal;
 import io.keplerfs.cli.commands.Conversions;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;

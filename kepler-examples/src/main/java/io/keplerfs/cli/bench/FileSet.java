@@ -1,6 +1,9 @@
 package io.keplerfs.cli.bench;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.cli.bench.target.BenchFile;
+import io.keplerfs.cli.bench.target.Client;
+import io.keplerfs.cli.bench.target.Content;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;

@@ -2,6 +2,7 @@ package io.keplerfs.cli.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keplerfs.cli.bench.target.Processes;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.keplerfs.cli.bench;
 
+import io.keplerfs.cli.bench.target.Client;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.Visible;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.keplerfs.cli.bench;
 
+import io.keplerfs.cli.bench.target.Processes;
+import io.keplerfs.cli.bench.target.StopSignal;
 import java.io.IOException;
 import java.time.Duration;
 

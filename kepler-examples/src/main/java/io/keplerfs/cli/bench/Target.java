@@ -1,6 +1,14 @@
 package io.keplerfs.cli.bench;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.cli.bench.target.BenchFile;
+import io.keplerfs.cli.bench.target.Client;
+import io.keplerfs.cli.bench.target.Description;
+import io.keplerfs.cli.bench.target.LocalApi;
+import io.keplerfs.cli.bench.target.LocalServers;
+import io.keplerfs.cli.bench.target.Processes;
+import io.keplerfs.cli.bench.target.Servers;
+import io.keplerfs.cli.bench.target.StopSignal;
 import io.keplerfs.cli.console.CommandEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,7 @@
 package io.keplerfs.cli.bench;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.cli.bench.target.Description;
 import io.keplerfs.cli.console.Amounts;
 import java.time.Duration;
 import java.util.List;

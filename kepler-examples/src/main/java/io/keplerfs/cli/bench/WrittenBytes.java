@@ -1,5 +1,7 @@
 package io.keplerfs.cli.bench;
 
+import io.keplerfs.cli.bench.target.Processes;
+
 /**
  * Counts what servers write from the start of a step until their next step that writes. So a checkpoint or compaction
  * counts for the puts that caused it, even if it runs during the gets that follow.

@@ -54,7 +54,7 @@ public final class BucketsCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         for (String name : toCreate) {
             MbCommand.create(cluster, name, output);
         }
@@ -88,7 +88,7 @@ public final class BucketsCommand extends ClientCommand {
         return detailed ? String.format("%-24s  %s%s", bucket.createdAt(), bucket.name(), remark) : bucket.name();
     }
 
-    static JsonObject named(String what, String bucket) {
+    public static JsonObject named(String what, String bucket) {
         JsonObject object = new JsonObject();
         object.addProperty(what, bucket);
         return object;

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Runs a command with a connection to a running cluster. */
-abstract class ClientCommand implements Callable<Integer> {
+public abstract class ClientCommand implements Callable<Integer> {
     static final String URL_VARIABLE = "KEPLER_URL";
     static final String DEFAULT_NODE =
             "KEPLER_URL, else the node that BIND_HOST and HTTP_PORT name, else http://127.0.0.1:3000";
@@ -33,7 +33,7 @@ abstract class ClientCommand implements Callable<Integer> {
 
     private final CommandEnvironment environment;
 
-    ClientCommand(CommandEnvironment environment) {
+    public ClientCommand(CommandEnvironment environment) {
         this.environment = environment;
     }
 
@@ -46,7 +46,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /** Checks options and local files before connecting. Throws an IllegalArgumentException or IOException. */
-    void check() throws IOException {}
+    public void check() throws IOException {}
 
     /**
      * Runs the command and returns its exit code. Overridden by {@link LockCommand}, which returns the code of
@@ -56,18 +56,18 @@ abstract class ClientCommand implements Callable<Integer> {
         return run(cluster, output).code();
     }
 
-    abstract ExitCode run(KeplerCluster cluster, Output output) throws IOException;
+    public abstract ExitCode run(KeplerCluster cluster, Output output) throws IOException;
 
     /** Whether the command can ask for what only one node can answer. */
-    boolean namesOneNode() {
+    public boolean namesOneNode() {
         return !urls(url, environment).contains(",");
     }
 
-    Output output() {
+    public Output output() {
         return outputOptions.on(environment);
     }
 
-    CommandEnvironment environment() {
+    public CommandEnvironment environment() {
         return environment;
     }
 
@@ -91,7 +91,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /** Waits a second before the command asks for the progress of the cluster again. */
-    static void pause() throws InterruptedIOException {
+    public static void pause() throws InterruptedIOException {
         try {
             TimeUnit.SECONDS.sleep(1);
         } catch (InterruptedException interrupted) {

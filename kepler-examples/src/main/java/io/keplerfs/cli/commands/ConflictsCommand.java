@@ -75,14 +75,14 @@ public final class ConflictsCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         if (action != Action.ls) {
             path.requireKey();
         }
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         Conflicts conflicts = cluster.bucket(path.bucket()).conflicts();
         switch (action) {
             case ls -> list(conflicts, output);

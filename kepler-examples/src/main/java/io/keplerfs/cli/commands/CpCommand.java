@@ -53,7 +53,7 @@ public class CpCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         if (from.isFolder()) {
             throw new IllegalArgumentException(
                     from + " names a folder. Name its files one by one, as 'kepler ls' lists them");
@@ -67,7 +67,7 @@ public class CpCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         Bucket bucket = cluster.bucket(from.bucket());
         FileInfo source = version.isPresent()
                 ? bucket.versions()

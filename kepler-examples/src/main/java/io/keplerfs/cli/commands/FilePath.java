@@ -8,7 +8,7 @@ import picocli.CommandLine.TypeConversionException;
  * @param bucket text before the first slash
  * @param key text after it, which can be empty
  */
-record FilePath(String bucket, String key) {
+public record FilePath(String bucket, String key) {
     /** Splits the text at the first slash. Bucket names contain no slash. */
     static FilePath parse(String text) {
         int slash = text.indexOf('/');
@@ -20,7 +20,7 @@ record FilePath(String bucket, String key) {
     }
 
     /** Returns this path if it names a file. */
-    FilePath requireKey() {
+    public FilePath requireKey() {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("'" + bucket + "' names a bucket, not a file. Write BUCKET/KEY");
         }

@@ -72,7 +72,7 @@ public final class GetCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         source.requireKey();
         if (!target.equals(STANDARD_OUTPUT)) {
             targetFile();
@@ -80,7 +80,7 @@ public final class GetCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         FileStream file = open(cluster.bucket(source.bucket()));
         FileInfo info = file.info();
         try (Progress progress = output.progress("get " + source.lastName(), info.sizeBytes());

@@ -47,12 +47,12 @@ public final class LinkCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         path.requireKey();
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         VersionId current = cluster.bucket(path.bucket())
                 .head(path.key(), GetOptions.defaults())
                 .version();

@@ -79,7 +79,7 @@ public final class LockCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         path.requireKey();
         options();
     }
@@ -90,7 +90,7 @@ public final class LockCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) {
+    public ExitCode run(KeplerCluster cluster, Output output) {
         throw new AssertionError("runToCode returns the exit code of the other process");
     }
 

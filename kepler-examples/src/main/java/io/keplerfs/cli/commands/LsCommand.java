@@ -54,7 +54,7 @@ public final class LsCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         if (path.isPresent()) {
             listFiles(cluster, path.get(), output);
         } else {

@@ -27,7 +27,7 @@ public final class MbCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         for (String name : names) {
             create(cluster, name, output);
         }

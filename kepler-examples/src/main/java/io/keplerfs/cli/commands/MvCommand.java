@@ -24,7 +24,7 @@ public final class MvCommand extends CpCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         if (version.isPresent()) {
             throw new IllegalArgumentException("only the current version can be renamed. Use 'kepler cp --version'");
         }

@@ -110,7 +110,7 @@ public final class PutCommand extends ClientCommand {
     private record Upload(String source, String key) {}
 
     @Override
-    void check() throws IOException {
+    public void check() throws IOException {
         putOptions();
         List<Upload> uploads = uploads();
         if (uploads.size() > 1 && (ifMatch.isPresent() || version.isPresent())) {
@@ -136,7 +136,7 @@ public final class PutCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         Bucket bucket = createBucket ? cluster.createBucket(target().bucket()) : cluster.bucket(target().bucket());
         List<Upload> uploads = uploads();
         String task = uploads.size() == 1 ? "put " + uploads.get(0).key() : "put " + uploads.size() + " files";

@@ -69,7 +69,7 @@ public final class RmCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         files.forEach(FilePath::requireKey);
         deleteOptions();
         if (files.size() > 1 && (ifMatch.isPresent() || retried.isPresent() || version.isPresent())) {
@@ -81,7 +81,7 @@ public final class RmCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         for (FilePath file : files) {
             Bucket bucket = cluster.bucket(file.bucket());
             boolean existed = version.isPresent()

@@ -47,12 +47,12 @@ public final class StatCommand extends ClientCommand {
     }
 
     @Override
-    void check() {
+    public void check() {
         path.requireKey();
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         GetOptions options = GetOptions.defaults().withConsistency(consistency);
         Bucket bucket = cluster.bucket(path.bucket());
         FileInfo file = version.isPresent()

@@ -34,7 +34,7 @@ public final class UploadsCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         PartUploads uploads = cluster.bucket(prefix.bucket()).partUploads();
         for (PartUploadInfo info : uploads.list(prefix.key())) {
             PartUpload upload = uploads.get(info.key(), info.id());

@@ -34,7 +34,7 @@ public final class VersionsCommand extends ClientCommand {
     }
 
     @Override
-    ExitCode run(KeplerCluster cluster, Output output) {
+    public ExitCode run(KeplerCluster cluster, Output output) {
         for (FileVersion version : cluster.bucket(path.bucket()).versions().list(path.key())) {
             output.result(() -> line(version), () -> asJson(version));
         }

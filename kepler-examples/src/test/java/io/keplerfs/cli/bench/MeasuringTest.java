@@ -3,6 +3,12 @@ package io.keplerfs.cli.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.cli.Terminal;
+import io.keplerfs.cli.bench.target.BenchFile;
+import io.keplerfs.cli.bench.target.Client;
+import io.keplerfs.cli.bench.target.Content;
+import io.keplerfs.cli.bench.target.EmbeddedClient;
+import io.keplerfs.cli.bench.target.Processes;
+import io.keplerfs.cli.bench.target.SignatureV4;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

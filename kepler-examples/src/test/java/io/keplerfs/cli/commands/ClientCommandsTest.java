@@ -20,6 +20,7 @@ import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.cli.FakeCluster;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.cli.Terminal.Result;
+import io.keplerfs.cli.admin.RepairText;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -1,6 +1,6 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.memory.DiskTables.Slip;
+import io.keplerfs.backend.memory.DiskTables.Slip;
 import io.keplerfs.spi.QueueRow;
 
 /** Finds the mistakes that the tables of a disk make under a {@link PlantedNodeBug}. */

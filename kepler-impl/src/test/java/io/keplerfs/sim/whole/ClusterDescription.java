@@ -1,8 +1,8 @@
 package io.keplerfs.sim.whole;
 
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.spi.QueueRow;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.wire.WireReader;
 import java.util.List;
 import java.util.stream.Collectors;
 

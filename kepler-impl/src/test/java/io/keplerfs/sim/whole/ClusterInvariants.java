@@ -1,7 +1,9 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.register.TombstoneRemovalRpc;
-import io.keplerfs.ring.Ring;
+import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.sim.whole.KeyHistory.Call;
 import io.keplerfs.sim.whole.KeyHistory.Kind;
 import io.keplerfs.spi.Ballot;
@@ -13,8 +15,6 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Ownership;
-import io.keplerfs.view.View;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.memory.DiskTables;
+import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package io.keplerfs.sim.whole;
 
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.view.Ownership;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

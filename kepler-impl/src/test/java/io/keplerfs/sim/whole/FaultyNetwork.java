@@ -1,6 +1,7 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.rpc.MessageKind;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.Keyring;
@@ -10,7 +11,6 @@ import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;

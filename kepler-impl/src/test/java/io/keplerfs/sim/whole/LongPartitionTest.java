@@ -2,8 +2,8 @@ package io.keplerfs.sim.whole;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.values.MemberState;
-import io.keplerfs.view.Ownership;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -17,7 +17,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.loop.CompletionFailures;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.sim.whole.KeyHistory.Call;
 import io.keplerfs.sim.whole.KeyHistory.Kind;
 import io.keplerfs.sim.whole.KeyHistory.Result;

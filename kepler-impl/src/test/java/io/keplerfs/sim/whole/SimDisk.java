@@ -1,7 +1,7 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.memory.DiskTables.Changes;
-import io.keplerfs.memory.DiskTables.ChunkTransaction;
+import io.keplerfs.backend.memory.DiskTables.Changes;
+import io.keplerfs.backend.memory.DiskTables.ChunkTransaction;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.ChunkRow;

@@ -3,7 +3,7 @@ package io.keplerfs.sim.whole;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.repair.RetentionTimes;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.spi.Store;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

@@ -1,0 +1,86 @@
+package io.keplerfs.cli.admin;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.values.NodeId;
+import java.io.IOException;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Removes a live node without losing a copy: {@code kepler drain}. */
+@Command(
+        name = "drain",
+        description = {
+            "Removes a live node from the cluster without losing a copy.",
+            "The node hands over its data to the other nodes, and is removed when they have everything. Then stop it."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  kepler drain node-c --wait",
+            "  kepler drain node-c --cancel      keep the node in the cluster"
+        })
+public final class DrainCommand extends ViewCommand {
+
+    @Parameters(paramLabel = "NODE", description = "Label or id of the node.")
+    private String node = "";
+
+    @Option(names = "--wait", description = "Wait until the node has been removed, and show the progress.")
+    private boolean wait;
+
+    @Option(
+            names = "--cancel",
+            description = "Cancel the drain. A node that was drained and removed becomes a member again.")
+    private boolean cancel;
+
+    public DrainCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    public void check() {
+        if (wait && cancel) {
+            throw new IllegalArgumentException("--wait and --cancel cannot be used together");
+        }
+    }
+
+    @Override
+    void change(ClusterViews views) throws IOException {
+        NodeId id = find(views.status(), node);
+        if (cancel) {
+            views.cancelDrain(id);
+            return;
+        }
+        views.drain(id);
+        if (wait) {
+            awaitRemoval(views, id);
+        }
+    }
+
+    private void awaitRemoval(ClusterViews views, NodeId id) throws IOException {
+        long lastLeft = Long.MIN_VALUE;
+        for (ViewStatus now = views.status(); !isRemoved(now, id); now = views.status()) {
+            Optional<ViewStatus.Member> member =
+                    now.members().stream().filter(one -> one.id().equals(id)).findFirst();
+            if (now.settled()
+                    && member.map(one -> one.state() == ViewStatus.State.ACTIVE).orElse(true)) {
+                throw new UnavailableException("the drain of " + node + " was cancelled, or the node evicted");
+            }
+            long left = member.map(ViewStatus.Member::leftToHandOver).orElse(-1L);
+            if (left != lastLeft && left >= 0) {
+                environment().err().println(node + ": " + left + " chunks and manifests to hand over");
+                lastLeft = left;
+            }
+            pause();
+        }
+        environment().err().println(node + " has handed over all data. It can be stopped");
+    }
+
+    private static boolean isRemoved(ViewStatus view, NodeId id) {
+        return view.settled() && view.departed().contains(id);
+    }
+}

@@ -1,0 +1,60 @@
+package io.keplerfs.cli.admin;
+
+import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.values.NodeId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Continues after a majority was lost for good: {@code kepler force-view}. */
+@Command(
+        name = "force-view",
+        description = {
+            "LOSES DATA. Continues with the surviving nodes after a majority was lost for good.",
+            "Every write without a copy on the survivors is lost, even if it was acknowledged. Lost nodes that "
+                    + "return join as "
+                    + "new members.",
+            "Run the command once, on one survivor. Never run it while the other nodes can still be running behind "
+                    + "a broken "
+                    + "network."
+        },
+        footer = {"", "Example (on node-a):", "  kepler force-view --survivors node-a,node-b --i-accept-data-loss"})
+public final class ForceViewCommand extends ViewCommand {
+    @Option(
+            names = "--survivors",
+            required = true,
+            split = ",",
+            paramLabel = "NODE",
+            description = "Labels or ids of all nodes that still run, including this one.")
+    private List<String> survivors = new ArrayList<>();
+
+    @Option(names = "--i-accept-data-loss", description = "Required confirmation.")
+    private boolean accepted;
+
+    public ForceViewCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    public void check() {
+        if (!accepted) {
+            throw new IllegalArgumentException(
+                    "this loses all data that only the lost nodes had. Read docs/operating/recovery.md, then add "
+                            + "--i-accept-data-loss");
+        }
+    }
+
+    @Override
+    void change(ClusterViews views) throws IOException {
+        ViewStatus view = views.status();
+        List<NodeId> nodes = new ArrayList<>();
+        for (String name : survivors) {
+            nodes.add(find(view, name));
+        }
+        views.force(nodes);
+    }
+}

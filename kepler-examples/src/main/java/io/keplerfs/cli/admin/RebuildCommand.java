@@ -1,0 +1,230 @@
+package io.keplerfs.cli.admin;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.Salvage;
+import io.keplerfs.admin.Salvage.Outcome;
+import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.OutputOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Restores files after metadata was lost, from the data directories of stopped nodes: {@code kepler rebuild}. */
+@Command(
+        name = "rebuild",
+        description = "Restores files from the data directories of stopped nodes after metadata (meta.db) was lost.",
+        footer = {
+            "",
+            "One node lost its meta.db, and the others run:",
+            "  kepler rebuild --from-peers data/node-c   then start the node",
+            "All nodes lost it. Give every data directory, and backups of metadata if you have them:",
+            "  kepler rebuild --list data/node-a data/node-b data/node-c",
+            "  kepler rebuild --into http://127.0.0.1:3001 data/node-a data/node-b data/node-c",
+            "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed."
+        })
+public final class RebuildCommand implements Callable<Integer> {
+    /** The action. Exactly one is required. */
+    static final class Action {
+        @Option(
+                names = "--from-peers",
+                description = "Turn the directory into that of a new member, which keeps its chunks and gets the rest "
+                        + "from the running nodes.")
+        private boolean fromPeers;
+
+        @Option(names = "--list", description = "Verify every file, and change nothing.")
+        private boolean list;
+
+        @Option(
+                names = "--into",
+                paramLabel = "URL[,URL...]",
+                description =
+                        "Restore every file into this running cluster, which should be new. A second run is safe.")
+        private String into = "";
+    }
+
+    @ArgGroup(multiplicity = "1")
+    private Action action = new Action();
+
+    @Parameters(arity = "1..*", paramLabel = "SOURCE", description = "Data directories, and backups of metadata.")
+    private List<Path> sources = new ArrayList<>();
+
+    @Mixin
+    private final OutputOptions outputOptions = new OutputOptions();
+
+    private final CommandEnvironment environment;
+
+    public RebuildCommand(CommandEnvironment environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Output output = outputOptions.on(environment);
+        if (action.fromPeers) {
+            return fromPeers(output).code();
+        }
+        try (Salvage salvage = Salvage.open(sources)) {
+            Salvage.Summary found = salvage.summary();
+            describe(found, output);
+            Results results = new Results(output);
+            if (action.list) {
+                salvage.forEach(file -> results.add(checked(salvage, file)));
+            } else {
+                try (KeplerCluster cluster = environment.connector().connect(action.into)) {
+                    salvage.restoreInto(cluster, results::add);
+                }
+            }
+            Salvage.Summary after = salvage.summary();
+            after.unreadable().stream()
+                    .filter(name -> !found.unreadable().contains(name))
+                    .forEach(name -> output.note("not readable: " + name));
+            output.result(() -> results.text(action.list, after), () -> results.json(after));
+            return results.exitCode(after).code();
+        }
+    }
+
+    private ExitCode fromPeers(Output output) throws IOException {
+        if (sources.size() != 1) {
+            throw new IllegalArgumentException("--from-peers takes one directory. The other nodes must be running");
+        }
+        Salvage.Renewed renewed = Salvage.renew(sources.get(0), part -> {
+            if (part % 64 == 0) {
+                output.note("read " + part * 100 / 256 + " % of the chunks");
+            }
+        });
+        output.result(
+                () -> sources.get(0) + " is now the directory of a new member, " + renewed.newId() + ", and keeps "
+                        + renewed.chunks()
+                        + " chunks (" + Amounts.bytes(renewed.chunkBytes()) + ").\nStart it as '" + renewed.label()
+                        + "' with its SEEDS. It then takes the place of its old member, " + renewed.oldId()
+                        + ".\nOnly with REPLACE_SAME_LABEL=false, also run: kepler evict " + renewed.oldId()
+                        + "\nThe old metadata is in " + renewed.aside() + ". Delete it when everything works.",
+                () -> json(renewed));
+        return ExitCode.OK;
+    }
+
+    private static JsonObject json(Salvage.Renewed renewed) {
+        JsonObject json = new JsonObject();
+        json.addProperty("from", renewed.oldId().toString());
+        json.addProperty("to", renewed.newId().toString());
+        json.addProperty("label", renewed.label());
+        json.addProperty("aside", renewed.aside().toString());
+        json.addProperty("chunks", renewed.chunks());
+        json.addProperty("chunkBytes", renewed.chunkBytes());
+        return json;
+    }
+
+    private static Salvage.Result checked(Salvage salvage, FileInfo file) {
+        try {
+            Optional<String> damage = salvage.damage(file);
+            return new Salvage.Result(
+                    file, damage.isPresent() ? Outcome.INCOMPLETE : Outcome.RESTORED, damage.orElse(""));
+        } catch (IOException unreadable) {
+            return new Salvage.Result(file, Outcome.INCOMPLETE, unreadable.toString());
+        }
+    }
+
+    private static void describe(Salvage.Summary found, Output output) {
+        for (Salvage.Source source : found.sources()) {
+            output.note(source.path() + ": " + source.registers() + " records");
+            source.notes().forEach(note -> output.note("  " + note));
+        }
+        output.note(found.files() + " files (" + Amounts.bytes(found.bytes()) + ") in "
+                + found.buckets().size() + " buckets, without " + found.deleted() + " deleted files");
+        if (found.conflicts() + found.overtaken() > 0) {
+            output.note("not restored: " + found.conflicts() + " losing versions of conflicts, " + found.overtaken()
+                    + " fast writes that lost against a newer version");
+        }
+        found.unreadable().forEach(name -> output.note("not readable: " + name));
+    }
+
+    /** Counts the results, and prints the name of each file that was not restored. */
+    private static final class Results {
+        private final Output output;
+        private final Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
+        private final JsonArray wrong = new JsonArray();
+
+        Results(Output output) {
+            this.output = output;
+        }
+
+        void add(Salvage.Result result) {
+            counts.merge(result.outcome(), 1, Integer::sum);
+            if (result.outcome() != Outcome.RESTORED && result.outcome() != Outcome.ALREADY_PRESENT) {
+                String name = result.file().bucket() + "/" + result.file().key();
+                output.line(result.outcome() + " " + name + ": " + result.detail());
+                JsonObject json = new JsonObject();
+                json.addProperty("file", name);
+                json.addProperty("outcome", result.outcome().name());
+                json.addProperty("detail", result.detail());
+                wrong.add(json);
+            } else if (!result.detail().isEmpty()) {
+                output.note(result.file().bucket() + "/" + result.file().key() + ": " + result.detail());
+            }
+        }
+
+        private int count(Outcome outcome) {
+            return counts.getOrDefault(outcome, 0);
+        }
+
+        String text(boolean listed, Salvage.Summary found) {
+            return count(Outcome.RESTORED)
+                    + (listed
+                            ? " files are whole, "
+                            : " files restored, " + count(Outcome.ALREADY_PRESENT) + " were there, ")
+                    + (listed ? "" : count(Outcome.OTHER_VERSION_PRESENT) + " in another version, ")
+                    + count(Outcome.INCOMPLETE) + " incomplete, "
+                    + found.unreadable().size() + " not readable";
+        }
+
+        JsonObject json(Salvage.Summary found) {
+            JsonObject json = new JsonObject();
+            JsonArray sources = new JsonArray();
+            for (Salvage.Source source : found.sources()) {
+                JsonObject one = new JsonObject();
+                one.addProperty("path", source.path().toString());
+                one.addProperty("records", source.registers());
+                JsonArray notes = new JsonArray();
+                source.notes().forEach(notes::add);
+                one.add("notes", notes);
+                sources.add(one);
+            }
+            json.add("sources", sources);
+            json.addProperty("files", found.files());
+            json.addProperty("bytes", found.bytes());
+            json.addProperty("deleted", found.deleted());
+            json.addProperty("conflicts", found.conflicts());
+            json.addProperty("overtaken", found.overtaken());
+            JsonArray unreadable = new JsonArray();
+            found.unreadable().forEach(unreadable::add);
+            json.add("unreadable", unreadable);
+            json.addProperty("good", count(Outcome.RESTORED));
+            json.addProperty("there", count(Outcome.ALREADY_PRESENT));
+            json.add("wrong", wrong);
+            return json;
+        }
+
+        ExitCode exitCode(Salvage.Summary found) {
+            if (count(Outcome.INCOMPLETE) > 0 || !found.unreadable().isEmpty()) {
+                return ExitCode.CORRUPT;
+            }
+            return count(Outcome.OTHER_VERSION_PRESENT) > 0 ? ExitCode.PRECONDITION : ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package io.keplerfs.cli.admin;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.ClusterStatus;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.Member;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.cli.commands.ClientCommand;
+import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.CommandEnvironment;
+import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.JsonShapes;
+import io.keplerfs.cli.console.Output;
+import io.keplerfs.cli.console.Table;
+import io.keplerfs.cli.console.Visible;
+import io.keplerfs.values.Contact;
+import io.keplerfs.values.NodeAddress;
+import io.keplerfs.values.NodeId;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Shows the members of the cluster as one node sees them: {@code kepler status}. */
+@Command(
+        name = "status",
+        description = "Shows the nodes of the cluster, their state and how much they store.",
+        footer = {
+            "",
+            "SHARE: part of the data that the node owns. HEARD: time since its last message to the answering node (*).",
+            "RTT: round-trip time of a probe. INC: incarnation, which rises when the node restarts or refutes a "
+                    + "suspicion.",
+            "",
+            "Examples:",
+            "  kepler status",
+            "  kepler status --await-redundant 3    before the next node of an update is stopped",
+            "  kepler status --json --url http://127.0.0.1:3002"
+        })
+public final class StatusCommand extends ClientCommand {
+    private static final int SHORT_ID = 8;
+
+    @Option(
+            names = "--await-redundant",
+            paramLabel = "NODES",
+            description =
+                    "First wait until this many nodes own data, and any one of them can be stopped without losing a "
+                            + "file or refusing a write. Returns at once if the answering node was drained, and fails if it needs a restart.")
+    private int redundantNodes;
+
+    public StatusCommand(CommandEnvironment environment) {
+        super(environment);
+    }
+
+    @Override
+    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        ClusterAdmin admin = ClusterAdmin.of(cluster);
+        ViewStatus view =
+                redundantNodes > 0 ? awaitRedundant(cluster) : admin.views().status();
+        ClusterStatus status = cluster.status();
+        Optional<String> repair = RepairText.line(admin.repair().status());
+        output.result(() -> text(status, repair) + (joined(status) ? "\n\n" + view(view) : ""), () -> {
+            JsonObject shape = JsonShapes.status(status);
+            shape.add("view", JsonShapes.view(view));
+            return shape;
+        });
+        return ExitCode.OK;
+    }
+
+    private ViewStatus awaitRedundant(KeplerCluster cluster) throws IOException {
+        String told = "";
+        while (true) {
+            String reason;
+            Optional<NodeHealth> health = Optional.empty();
+            try {
+                ClusterStatus status = cluster.status();
+                health = Optional.of(status.health());
+                ViewStatus view = ClusterAdmin.of(cluster).views().status();
+                reason = obstacle(view, status.self());
+                if (reason.isEmpty()) {
+                    return view;
+                }
+            } catch (UnavailableException starting) {
+                reason = String.valueOf(starting.getMessage());
+            }
+            if (health.isPresent() && !health.get().live()) {
+                throw new UnavailableException("the answering node has failed, so waiting does not help. Restart it: "
+                        + health.get().reason());
+            }
+            if (!reason.equals(told)) {
+                environment().err().println(Visible.text("waiting: " + reason));
+                told = reason;
+            }
+            pause();
+        }
+    }
+
+    private String obstacle(ViewStatus view, NodeId answering) {
+        if (view.departed().contains(answering)) {
+            // A drained node owns nothing, so nobody needs to wait before it is stopped.
+            return "";
+        }
+        long owners = view.members().stream()
+                .filter(member -> member.state() == ViewStatus.State.ACTIVE)
+                .count();
+        return owners < redundantNodes ? owners + " of " + redundantNodes + " nodes own data" : view.obstacle();
+    }
+
+    private static String text(ClusterStatus status, Optional<String> repair) {
+        Table table = new Table(
+                "NODE", "ID", "STATE", "ZONE", "WEIGHT", "SHARE", "CHUNKS", "BYTES", "HEARD", "RTT", "INC", "ADDRESS");
+        status.members().forEach(member -> row(table, member, status));
+        return serves(status.health())
+                + (joined(status) ? cluster(status) : "")
+                + repair.map(line -> line + "\n").orElse("")
+                + localHealth(status.localHealth())
+                + table;
+    }
+
+    private static String cluster(ClusterStatus status) {
+        return "cluster " + status.clusterId().map(UUID::toString).orElse("") + ", epoch " + status.epoch()
+                + (status.settled() ? "" : " (ownership is moving)") + ", " + status.replicationFactor() + " copies, "
+                + status.queued() + " queued on the answering node (*)"
+                + (status.queuedCopies() == 0 ? "" : ", " + status.queuedCopies() + " of them copies of chunks") + "\n";
+    }
+
+    /** Returns a line only if there is a problem, so that it is noticed. */
+    private static String serves(NodeHealth health) {
+        if (!health.ready()) {
+            return "not ready, calls through the answering node (*) fail: " + health.reason() + "\n";
+        }
+        return health.writableShare() == 1
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        "only %.0f %% of the files can be written: %s\n",
+                        Math.floor(health.writableShare() * 100),
+                        health.reason());
+    }
+
+    private static String localHealth(int score) {
+        return score == 0
+                ? ""
+                : "local health " + score
+                        + " of 8: probes of the answering node got no answer in time. If the others are "
+                        + "alive, this node is slow or badly connected\n";
+    }
+
+    /** Formats the agreed view, also for commands that change it. */
+    static String view(ViewStatus view) {
+        Table table = new Table("VIEW " + view.epoch(), "STATE", "ZONE", "WEIGHT", "TO HAND OVER");
+        view.members()
+                .forEach(member -> table.row(
+                        member.label(),
+                        member.state().name().toLowerCase(Locale.ROOT),
+                        member.zone().isEmpty() ? "-" : member.zone(),
+                        Integer.toString(member.weight()),
+                        member.leftToHandOver() < 0 ? "-" : Long.toString(member.leftToHandOver())));
+        return table
+                + (view.settled() ? "" : "\nownership is moving to this view")
+                + (view.obstacle().isEmpty()
+                        ? "\nany one of these nodes may be stopped now"
+                        : "\ndo not stop any of these nodes now: " + view.obstacle())
+                + (view.departed().isEmpty()
+                        ? ""
+                        : "\ndrained and removed, until they start again: " + view.departed());
+    }
+
+    /** A node that has not joined yet does not know who owns data. */
+    private static boolean joined(ClusterStatus status) {
+        return status.epoch() > 0;
+    }
+
+    private static void row(Table table, Member member, ClusterStatus status) {
+        NodeAddress address = member.address();
+        boolean self = member.id().equals(status.self());
+        boolean joined = joined(status);
+        table.row(
+                member.label() + (self ? " *" : ""),
+                member.id().toString().substring(0, SHORT_ID),
+                member.state().name().toLowerCase(Locale.ROOT) + (joined && !member.owner() ? ", owns nothing" : ""),
+                member.zone().isEmpty() ? "-" : member.zone(),
+                Integer.toString(member.weight()),
+                joined ? String.format(Locale.ROOT, "%.1f %%", member.ringShare() * 100) : "-",
+                Amounts.count(member.chunks()),
+                Amounts.bytes(member.bytesUsed()),
+                member.contact()
+                        .map(contact -> Amounts.seconds(contact.sinceHeard().toNanos()))
+                        .orElse("-"),
+                member.contact()
+                        .flatMap(Contact::roundTrip)
+                        .map(time -> Amounts.millis(time.toNanos()))
+                        .orElse("-"),
+                Long.toString(member.incarnation()),
+                address.host() + " http " + address.httpPort() + " gossip " + address.gossipPort() + " transfer "
+                        + address.transferPort());
+    }
+}

@@ -1,0 +1,48 @@
+package io.keplerfs.cli.bench.target;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.Consistency;
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What differs between the native HTTP API and S3. Each client has its own instance. */
+interface HttpApi {
+    String bucketPath();
+
+    /** Returns the body of the request that creates the bucket, in ASCII. */
+    String bucketSettings();
+
+    String filePath(String key, Consistency consistency);
+
+    String listPath(String prefix, String next, Consistency consistency);
+
+    Client.Page parsePage(String body);
+
+    /** Returns the headers that authenticate a request, each with its line end. */
+    String authenticate(String method, String host, String pathAndQuery);
+
+    /** Encodes the value of a query parameter as RFC 3986 and Signature Version 4 demand. */
+    static String encode(String value) {
+        return URLEncoder.encode(value, UTF_8)
+                .replace("+", "%20")
+                .replace("*", "%2A")
+                .replace("%7E", "~");
+    }
+
+    /** Returns all texts between two marks. A full parser of JSON or XML would cost as much CPU as the server needs. */
+    static List<String> between(String body, String open, char close) {
+        List<String> found = new ArrayList<>();
+        int start = body.indexOf(open);
+        while (start >= 0) {
+            int end = body.indexOf(close, start + open.length());
+            if (end < 0) {
+                break;
+            }
+            found.add(body.substring(start + open.length(), end));
+            start = body.indexOf(open, end);
+        }
+        return found;
+    }
+}

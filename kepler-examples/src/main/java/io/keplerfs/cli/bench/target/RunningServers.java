@@ -1,0 +1,75 @@
+package io.keplerfs.cli.bench.target;
+
+import io.keplerfs.Credentials;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Servers that somebody else has started: a KeplerFS cluster or any S3 endpoint. */
+final class RunningServers implements Servers {
+    private final List<Endpoint> endpoints;
+    private final Function<String, HttpApi> apiOfBucket;
+    private final Processes processes;
+
+    RunningServers(Description line, Map<String, String> environment) {
+        line.allowOnly("name", "url", "pids", "bucket", "env", "preload", "warmups");
+        Map<String, String> variables = withoutPrefix(line.text("env").orElse(""), environment);
+        Optional<Path> caFile;
+        if (line.firstWord().equals("s3")) {
+            caFile = Optional.ofNullable(variables.get("AWS_CA_BUNDLE")).map(Path::of);
+            apiOfBucket = bucket -> new S3Api(bucket, variables);
+        } else {
+            Credentials credentials = Credentials.from(variables);
+            caFile = credentials.caFile();
+            apiOfBucket = bucket -> new NativeApi(bucket, credentials);
+        }
+        endpoints = line.list("url", ",").stream()
+                .map(url -> Endpoint.parse(url.strip(), caFile))
+                .toList();
+        if (endpoints.isEmpty()) {
+            throw line.invalid("url is missing");
+        }
+        processes = new Processes(line.list("pids", "[,\\s]+").stream()
+                .map(pid -> livePid(line, pid))
+                .distinct()
+                .toList());
+    }
+
+    /** Returns the variables that begin with the prefix, under the rest of their names. */
+    private static Map<String, String> withoutPrefix(String prefix, Map<String, String> environment) {
+        return environment.entrySet().stream()
+                .filter(variable -> variable.getKey().startsWith(prefix))
+                .collect(Collectors.toMap(
+                        variable -> variable.getKey().substring(prefix.length()), Map.Entry::getValue));
+    }
+
+    private static long livePid(Description line, String pid) {
+        return ProcessHandle.of(line.parseNumber("a pid", pid, Integer.MAX_VALUE))
+                .orElseThrow(() -> line.invalid("this machine has no process " + pid))
+                .pid();
+    }
+
+    @Override
+    public void start(Path directory, StopSignal stop) {}
+
+    @Override
+    public Client client(int number, String bucket) {
+        return new RemoteClient(endpoints.get(number % endpoints.size()), apiOfBucket.apply(bucket));
+    }
+
+    @Override
+    public Processes processes() {
+        return processes;
+    }
+
+    @Override
+    public boolean isOwn() {
+        return false;
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,159 @@
+package io.keplerfs.backend.disk;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.backend.disk.directory.DiskOptions;
+import io.keplerfs.backend.disk.log.CommitLog;
+import io.keplerfs.backend.disk.tables.MetadataException;
+import io.keplerfs.backend.disk.tables.SqlConnection;
+import io.keplerfs.spi.DiskFullException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings {@code meta.db} up to date on the disk, on a thread of its own: it commits the open transaction, and lets SQLite sync
+ * its write-ahead log and copy it into the file. A power cut takes meta.db back to the last checkpoint at most, and never
+ * damages it. The same thread runs the {@link LogCleaner}.
+ */
+final class Checkpointer {
+    private static final Logger log = LoggerFactory.getLogger(Checkpointer.class);
+    private static final Duration ROUND = Duration.ofSeconds(1);
+
+    /** An operator who reads meta.db sees a state that is at most so many rounds old. */
+    private static final int MAX_UNCOMMITTED_ROUNDS = 5;
+
+    /** Bounds the replay after a power cut. Commits that share a checkpoint write each page of meta.db once. */
+    private static final int MAX_UNCOPIED_ROUNDS = 30;
+
+    /** Checkpoints before the one that stops the writer. Each has less to copy than the one before. */
+    private static final int CATCH_UPS = 3;
+
+    private final SqlConnection sql;
+    private final WriteConnection writing;
+    private final CommitLog commitLog;
+    private final long maxWalPages;
+    private final CountDownLatch closing = new CountDownLatch(1);
+    private @Nullable Thread thread;
+
+    // Guarded by this.
+    private long durable;
+
+    // Confined to the thread.
+    private long endBefore;
+    private long committedBefore;
+    private int uncommittedRounds;
+    private int roundsSinceCopy;
+
+    Checkpointer(SqlConnection sql, WriteConnection writing, CommitLog commitLog, long maxWalBytes) {
+        this.sql = sql;
+        this.writing = writing;
+        this.commitLog = commitLog;
+        this.maxWalPages = maxWalBytes / MetadataDatabase.PAGE_BYTES;
+    }
+
+    void start(DiskOptions options, LogCleaner cleaner) {
+        thread = options.thread("store-checkpoint", () -> runRounds(cleaner, options.directory()));
+        thread.start();
+    }
+
+    private void runRounds(LogCleaner cleaner, Path root) {
+        boolean failureLogged = false;
+        while (!Uninterruptibles.awaitUninterruptibly(closing, ROUND)) {
+            // An interrupt would close every file that the cleaner reads from now on.
+            Thread.interrupted();
+            try {
+                round(cleaner);
+                failureLogged = false;
+            } catch (IOException | RuntimeException failed) {
+                if (!failureLogged) {
+                    log.warn("no checkpoint in {}, so its commit log grows: {}", root, failed.toString());
+                }
+                failureLogged = true;
+            }
+        }
+    }
+
+    private void round(LogCleaner cleaner) throws IOException {
+        boolean idle = commitLog.end() == endBefore;
+        uncommittedRounds = writing.isAhead() && writing.committed() == committedBefore ? uncommittedRounds + 1 : 0;
+        endBefore = commitLog.end();
+        committedBefore = writing.committed();
+        try {
+            if (idle || ++roundsSinceCopy >= MAX_UNCOPIED_ROUNDS) {
+                roundsSinceCopy = 0;
+                // Also before the commit: on a full disk that needs the room in SQLite's log.
+                copy();
+                checkpoint();
+            } else if (uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
+                writing.commit();
+            }
+            restartLongWal();
+        } catch (DiskFullException full) {
+            cleaner.clean();
+            throw full;
+        }
+        while (closing.getCount() > 0 && cleaner.clean()) {
+            restartLongWal();
+        }
+    }
+
+    /** Returns the position up to which meta.db is durable. No running query sees an earlier state. */
+    synchronized long checkpoint() throws IOException {
+        writing.commit();
+        copy();
+        return durable;
+    }
+
+    private synchronized void copy() throws IOException {
+        long committed = writing.committed();
+        if (committed != durable && run("PASSIVE").isCopied()) {
+            durable = committed;
+        }
+    }
+
+    /** @param isCopied false also if an older query holds the copying up */
+    private record Wal(long pages, boolean isCopied) {}
+
+    private Wal run(String mode) throws IOException {
+        try {
+            // The columns: whether it was refused, pages in the log, pages copied.
+            return sql.first(
+                            "PRAGMA wal_checkpoint(" + mode + ")",
+                            row -> new Wal(row.int64(2), row.int32(1) == 0 && row.int64(2) == row.int64(3)))
+                    .orElseThrow();
+        } catch (MetadataException failed) {
+            throw writing.explain(failed.sqlCause());
+        }
+    }
+
+    /** SQLite reuses its log only in a transaction that begins after a complete checkpoint. A busy writer must wait for that. */
+    private synchronized void restartLongWal() throws IOException {
+        if ((!writing.isAhead() && writing.committed() == durable)
+                || run("NOOP").pages() <= maxWalPages) {
+            return;
+        }
+        for (int i = 0; i < CATCH_UPS; i++) {
+            long before = durable;
+            if (checkpoint() == before) {
+                return;
+            }
+        }
+        writing.turn().lock();
+        try {
+            checkpoint();
+        } finally {
+            writing.turn().unlock();
+        }
+    }
+
+    void stop() {
+        closing.countDown();
+        if (thread != null) {
+            Uninterruptibles.joinUninterruptibly(thread);
+        }
+    }
+}

@@ -1,0 +1,298 @@
+package io.keplerfs.backend.disk;
+
+import static io.keplerfs.backend.disk.tables.PieceChecksums.PIECE_BYTES;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.keplerfs.backend.disk.directory.DataDirectory;
+import io.keplerfs.backend.disk.directory.DirectIo;
+import io.keplerfs.backend.disk.directory.Disk;
+import io.keplerfs.backend.disk.directory.FileDisk;
+import io.keplerfs.backend.disk.directory.PrivateFiles;
+import io.keplerfs.backend.disk.tables.ChunkTable.StoredChunk;
+import io.keplerfs.backend.disk.tables.PieceChecksums;
+import io.keplerfs.base.wire.BufferPool;
+import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.Transport;
+import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.values.ChunkId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the files of chunks: stores them durably, reads and checks them, and moves them to the trash or the quarantine. It
+ * knows no rows.
+ */
+final class ChunkFiles {
+    private static final Logger log = LoggerFactory.getLogger(ChunkFiles.class);
+
+    /** Suffix of the file that says why a chunk is in quarantine. */
+    private static final String REASON = ".reason";
+
+    /** Most bytes in memory of a read that checks more than its caller wants. */
+    private static final int WINDOW_BYTES = 1 << 20;
+
+    private final DataDirectory directory;
+    private final Disk disk;
+    private final ChunkFolders folders;
+    private final RecentReads recentReads = new RecentReads();
+
+    ChunkFiles(DataDirectory directory, Disk disk) throws IOException {
+        this.directory = directory;
+        this.disk = disk;
+        this.folders = new ChunkFolders(directory.chunks(), disk);
+        if (!directory.hasNoChunkFiles()) {
+            folders.convert();
+        }
+    }
+
+    /**
+     * Returns when bytes and name are durable. After a failure no file of this name is left in tmp. The caller holds the
+     * chunk's lock.
+     */
+    void store(ChunkId id, ByteBuffer bytes) throws IOException {
+        Path temporary = directory.temporaryChunks().resolve(id.toString());
+
+        try {
+            try (Disk.Output out = disk.create(temporary)) {
+                out.writeUncached(bytes);
+                out.force();
+            }
+            Path folder = folders.durableFolderOf(id);
+            disk.rename(temporary, fileOf(id));
+
+            disk.forceDirectory(folder);
+        } catch (IOException | RuntimeException failed) {
+            Files.deleteIfExists(temporary);
+            throw failed;
+        }
+    }
+
+    private Path fileOf(ChunkId id) {
+        return ChunkFolders.fileOf(directory.chunks(), id);
+    }
+
+    /** Whether there is a file of that length. Its bytes are not checked. */
+    boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException {
+        try {
+            return Files.size(fileOf(id)) == sizeBytes;
+        } catch (NoSuchFileException missing) {
+            return false;
+        }
+    }
+
+    /**
+     * Fills the buffer with the bytes from the offset on, and checks every piece that it touches. With {@code verifyHash} it
+     * checks every piece of the chunk and its hash.
+     *
+     * @throws DamagedCopyException if the copy is lost
+     * @throws UnreadableChunkException if the disk reports an error. The bytes may still be good
+     */
+    void read(StoredChunk chunk, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
+        int size = chunk.row().sizeBytes();
+        ChunkId id = chunk.row().id();
+        try (FileChannel channel = disk.open(fileOf(id))) {
+            if (channel.size() != size) {
+                throw new DamagedCopyException("file has " + channel.size() + " bytes instead of " + size);
+            }
+            Hasher hasher = verifyHash ? Hashing.sha256().newHasher() : null;
+            if (verifyHash || into.hasRemaining()) {
+                readPieces(new OpenChunk(fileOf(id), channel, chunk, hasher), offset, into);
+            }
+            if (hasher != null && !ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
+                throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
+            }
+        } catch (NoSuchFileException missing) {
+            throw new DamagedCopyException("file is missing");
+        } catch (IOException error) {
+            throw error instanceof DamagedCopyException ? error : new UnreadableChunkException(id, error);
+        }
+    }
+
+    /** Reads whole pieces. If the caller wants all their bytes, the disk writes straight into its buffer. */
+    private void readPieces(OpenChunk open, int offset, ByteBuffer into) throws IOException {
+        ChunkRow row = open.chunk.row();
+        int wantedEnd = offset + into.remaining();
+        int start = open.hasher != null ? 0 : offset - offset % PIECE_BYTES;
+        int pieces = PieceChecksums.pieces(open.hasher != null ? row.sizeBytes() : wantedEnd);
+        int end = Math.min(row.sizeBytes(), pieces * PIECE_BYTES);
+        // A caller that wants no bytes checks the disk, so the page cache must not answer.
+        boolean cached = end - start < DirectIo.MIN_BYTES
+                || (into.hasRemaining() && recentReads.noteAndIsPopular(row.id(), start));
+        if (into.remaining() == end - start) {
+            open.fill(into.slice(), start, cached);
+            return;
+        }
+        for (int at = start; at < end; at += WINDOW_BYTES) {
+            try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, end - at))) {
+                open.fill(window.bytes(), at, cached);
+                int from = Math.max(at, offset);
+                int to = Math.min(at + WINDOW_BYTES, wantedEnd);
+                if (from < to) {
+                    into.put(into.position() + from - offset, window.bytes(), from - at, to - from);
+                }
+            }
+        }
+    }
+
+    private record OpenChunk(
+            Path file,
+            FileChannel channel,
+            StoredChunk chunk,
+            @Nullable Hasher hasher) {
+        /** Checks each piece as soon as it is read, while it is still in the processor's cache. */
+        void fill(ByteBuffer bytes, int from, boolean cached) throws IOException {
+            int filled = cached ? 0 : DirectIo.read(file, from, bytes);
+            for (int at = 0; at < bytes.limit(); at += PIECE_BYTES) {
+                ByteBuffer piece = bytes.slice(at, Math.min(PIECE_BYTES, bytes.limit() - at));
+                while (filled < at + piece.limit()) {
+                    ByteBuffer slice = bytes.slice(filled, Math.min(FileDisk.SLICE_BYTES, bytes.limit() - filled));
+                    if (channel.read(slice, (long) from + filled) < 0) {
+                        throw new DamagedCopyException("file became shorter while it was read");
+                    }
+                    filled += slice.position();
+                }
+                if (!chunk.checksums().match((from + at) / PIECE_BYTES, piece)) {
+                    throw new DamagedCopyException("CRC-32C of bytes " + (from + at) + " to "
+                            + (from + at + piece.limit()) + " does not match");
+                }
+                if (hasher != null) {
+                    hasher.putBytes(piece);
+                }
+            }
+        }
+    }
+
+    /** Whether the disk delivers the file, with the right bytes or with wrong ones. */
+    boolean isReadable(StoredChunk chunk) {
+        try {
+            read(chunk, 0, ByteBuffer.allocate(0), true);
+            return true;
+        } catch (IOException failure) {
+            return failure instanceof DamagedCopyException;
+        }
+    }
+
+    /** Deletes a file whose row could not be written. If that fails, the file stays and readers never see it. */
+    void discard(ChunkId id) {
+        try {
+            Files.deleteIfExists(fileOf(id));
+        } catch (IOException kept) {
+            log.warn("chunk {} was not stored but its file remains: {}", id, kept.toString());
+        }
+    }
+
+    /** Moves the file to the trash, if it is there. */
+    void trash(ChunkId id, long nowMillis) throws IOException {
+        Path file = fileOf(id);
+        try {
+            Files.setLastModifiedTime(file, FileTime.fromMillis(nowMillis));
+            disk.rename(file, directory.trash().resolve(id.toString()));
+        } catch (NoSuchFileException gone) {
+            log.debug("chunk {} had no file to collect", id);
+        }
+    }
+
+    /** Moves the file back from the trash. True when a file of that length is durably in place. */
+    boolean untrash(ChunkId id, int sizeBytes) throws IOException {
+        Path folder = folders.durableFolderOf(id);
+        moveIfThere(directory.trash().resolve(id.toString()), fileOf(id));
+        if (!seemsComplete(id, sizeBytes)) {
+            return false;
+        }
+        disk.forceDirectory(folder);
+        return true;
+    }
+
+    /** The chunks whose hash begins with this byte and that have a file in place. */
+    Set<ChunkId> slice(int firstByte) throws IOException {
+        Path folder = folders.folder(firstByte);
+        if (!Files.isDirectory(folder)) {
+            return Set.of();
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.length() == 2 * ChunkId.BYTES)
+                    .map(ChunkId::parse)
+                    .collect(Collectors.toSet());
+        }
+    }
+
+    /** The bytes of a file without a row. Of a file that is too large for a chunk, one byte too many. */
+    ByteBuffer readWhole(ChunkId id) throws UnreadableChunkException {
+        try (InputStream in = Channels.newInputStream(disk.open(fileOf(id)))) {
+            return ByteBuffer.wrap(in.readNBytes(Transport.MAX_BODY_BYTES + 1));
+        } catch (IOException error) {
+            throw new UnreadableChunkException(id, error);
+        }
+    }
+
+    /** A killed process may have left the file without syncing its folder. */
+    void forceName(ChunkId id) throws IOException {
+        disk.forceDirectory(folders.durableFolderOf(id));
+    }
+
+    boolean isInPlace(ChunkId id) {
+        return Files.exists(fileOf(id));
+    }
+
+    /** Moves the file to the quarantine, if there is one, and writes the reason beside it. */
+    void quarantine(ChunkId id, String reason, long nowMillis) throws IOException {
+        Path aside = directory.quarantine().resolve(id.toString());
+        Path why = Path.of(aside + REASON);
+        try {
+            PrivateFiles.write(why, reason + "\n");
+            Files.setLastModifiedTime(why, FileTime.fromMillis(nowMillis));
+        } catch (IOException unwritten) {
+            log.warn("the reason ({}) could not be written to {}: {}", reason, why, unwritten.toString());
+        }
+        moveIfThere(fileOf(id), aside);
+    }
+
+    private void moveIfThere(Path from, Path to) throws IOException {
+        try {
+            disk.rename(from, to);
+        } catch (NoSuchFileException gone) {
+            log.debug("there is no {} to move to {}", from, to);
+        }
+    }
+
+    /** Chunks that went to the quarantine at this time or before. */
+    List<ChunkId> quarantinedUntil(long millis) throws IOException {
+        List<ChunkId> old = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.quarantine(), "*" + REASON)) {
+            for (Path entry : entries) {
+                String name = String.valueOf(entry.getFileName());
+                boolean isReason = name.length() == 2 * ChunkId.BYTES + REASON.length();
+                if (isReason && Files.getLastModifiedTime(entry).toMillis() <= millis) {
+                    old.add(ChunkId.parse(name.substring(0, 2 * ChunkId.BYTES)));
+                }
+            }
+        }
+        return old;
+    }
+
+    /** Deletes the damaged file and its reason. */
+    boolean deleteQuarantined(ChunkId id) throws IOException {
+        Path aside = directory.quarantine().resolve(id.toString());
+        Files.deleteIfExists(aside);
+        return Files.deleteIfExists(Path.of(aside + REASON));
+    }
+}

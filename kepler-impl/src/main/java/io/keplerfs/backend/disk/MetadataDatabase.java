@@ -1,0 +1,403 @@
+package io.keplerfs.backend.disk;
+
+import io.keplerfs.backend.disk.directory.DataDirectory;
+import io.keplerfs.backend.disk.directory.Disk;
+import io.keplerfs.backend.disk.directory.DiskOptions;
+import io.keplerfs.backend.disk.directory.FailureLatch;
+import io.keplerfs.backend.disk.directory.PrivateFiles;
+import io.keplerfs.backend.disk.directory.SqliteErrors;
+import io.keplerfs.backend.disk.log.CommitLog;
+import io.keplerfs.backend.disk.log.LogFile;
+import io.keplerfs.backend.disk.log.OldJournal;
+import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.backend.disk.tables.MetadataException;
+import io.keplerfs.backend.disk.tables.Schema;
+import io.keplerfs.backend.disk.tables.SettingTable;
+import io.keplerfs.backend.disk.tables.SqlConnection;
+import io.keplerfs.backend.disk.tables.SqlTransaction;
+import io.keplerfs.backend.disk.tables.Tables;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.spi.Store;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.sqlite.JDBC;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteJDBCLoader;
+
+/**
+ * Opens {@code meta.db} and the {@link CommitLog} in front of it, and sends each query to the connection that can answer it. A
+ * start replays the log first and brings the schema up to date afterwards, so logged statements meet the tables they were
+ * written for.
+ */
+public final class MetadataDatabase {
+    /** A look-up takes some 20 µs, so a few connections serve many threads. */
+    static final int READERS = 4;
+
+    private static final Logger log = LoggerFactory.getLogger(MetadataDatabase.class);
+
+    /** Setting of the long 1: rows of an earlier release have values that the log lacks. */
+    static final String UNCONVERTED = "unconverted";
+
+    /** Setting of any value in a file of the {@link BackupWriter}. No store opens it, because it lacks later promises. */
+    static final String BACKUP = "backup";
+
+    /**
+     * System property of the directory where the driver unpacks its native library. The system's temporary directory may be
+     * small or shared.
+     */
+    private static final String UNPACK_DIRECTORY = "org.sqlite.tmpdir";
+
+    static final int PAGE_BYTES = 4 * 1024;
+
+    /** A query fails when the log has grown by so many times its usual size meanwhile: 256 MiB, or an eighth of a small disk. */
+    private static final int LOG_GROWTH_PER_READ = 4;
+
+    private static final int WRITER_CACHE_KIB = 32 * 1024;
+    private static final int READER_CACHE_KIB = 4 * 1024;
+
+    /** An operator's {@code sqlite3} shell may hold the lock for a moment. */
+    private static final int BUSY_MILLIS = 10_000;
+
+    private final Path root;
+    private final Path file;
+    private final DiskOptions options;
+    private final OpenSegments segments;
+    private final WriteConnection writing;
+    private final GroupCommit writer;
+    private final ReadConnectionPool readers;
+    private final Checkpointer checkpointer;
+    private final LogCleaner cleaner;
+    private final LongAdder damagedRows = new LongAdder();
+    private final ReadWriteLock segmentsInUse = new ReentrantReadWriteLock();
+
+    /** What the store closes, the newest first. */
+    private final Deque<AutoCloseable> opened;
+
+    private MetadataDatabase(
+            DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
+            throws IOException, SQLException {
+        this.root = directory.root();
+        this.file = directory.database();
+        this.options = options;
+        this.opened = opened;
+        this.segments = new OpenSegments(root.resolve(CommitLog.DIRECTORY));
+        opened.push(segments);
+        long reserve = Store.Usage.reserveBytes(disk.totalBytes(root));
+        Tables tables = connect(WRITER_CACHE_KIB);
+        tables.sql().pragma("journal_size_limit = " + reserve);
+        CommitLog commitLog = recover(tables, disk, failure);
+        this.writing = new WriteConnection(root, disk, tables, commitLog, position(tables.sql(), root), failure);
+        File wal = new File(file + "-wal");
+        this.readers = new ReadConnectionPool(
+                connectReaders(), () -> wal.length() + commitLog.appendedBytes(), LOG_GROWTH_PER_READ * reserve);
+        this.writer = new GroupCommit(writing, options, failure, directory, damagedRows);
+        this.checkpointer = new Checkpointer(connect(READER_CACHE_KIB).sql(), writing, commitLog, 2 * reserve);
+        this.cleaner = new LogCleaner(root, disk, this, commitLog);
+    }
+
+    /** @param opened gets what the caller must close, also after a failure. Closing finishes all submitted transactions */
+    static MetadataDatabase open(
+            DataDirectory directory, DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
+            throws IOException {
+        try {
+            unpackDriver(directory.temporary());
+            // SQLite gives its log the same permissions as the database.
+            PrivateFiles.create(directory.database());
+            MetadataDatabase metadata = new MetadataDatabase(directory, options, disk, failure, opened);
+            metadata.start();
+            return metadata;
+        } catch (SQLException | MetadataException | MalformedMessageException failed) {
+            throw new IOException(
+                    directory.database() + " cannot be opened: " + failed.getMessage()
+                            + ". Check the disk and its free space. If the file is damaged for good, make the directory"
+                            + " a new member: kepler rebuild --from-peers " + directory.root(),
+                    failed);
+        }
+    }
+
+    /**
+     * The position up to which a meta.db has the log. 0 if it is new, or of a release without a log.
+     *
+     * @throws IOException if no node may start with it
+     */
+    static long position(SqlConnection sql, Path root) throws IOException {
+        boolean isNew = Schema.refuseNewer(sql) == 0;
+        SettingTable settings = new SettingTable(sql);
+        if (!isNew && settings.find(BACKUP).isPresent()) {
+            throw DataDirectory.lostPromises(root, "meta.db in " + root + " is a backup");
+        }
+        long position = isNew ? 0 : settings.number(CommitLog.POSITION);
+        if (position == 0) {
+            CommitLog.refuseUsed(root);
+            new OldJournal(root).refuseOlder(isNew ? 0 : settings.number(OldJournal.SEQUENCE));
+        }
+        return position;
+    }
+
+    /** Replays the log. The transaction stays open unless the schema changes, so a start needs no free space. */
+    private CommitLog recover(Tables tables, Disk disk, FailureLatch failure) throws IOException, SQLException {
+        long position = position(tables.sql(), root);
+        long end = position == 0
+                ? CommitLog.create(root, disk, options.randomIds().get())
+                : WriteConnection.replay(root, position, tables);
+        CommitLog commitLog = new CommitLog(root, disk, failure, Schema.version(), end);
+        opened.push(commitLog);
+        // Also for the names of meta.db and its log. SQLite keeps both until the last connection closes.
+        disk.forceDirectory(root);
+        if (position == 0 || Schema.refuseNewer(tables.sql()) < Schema.version()) {
+            if (position > 0) {
+                tables.commitAt(end, disk);
+            }
+            upgrade(tables, end, disk);
+        } else if (end == position) {
+            tables.rollBack();
+        }
+        return commitLog;
+    }
+
+    /** The new schema must be durable before the log gets a statement for it. */
+    private static void upgrade(Tables tables, long position, Disk disk) throws IOException, SQLException {
+        SqlConnection sql = tables.sql();
+        long usual = sql.number("PRAGMA synchronous");
+        sql.pragma("cache_spill = ON");
+        sql.pragma("synchronous = " + (usual == 0 ? "OFF" : "FULL"));
+        Schema.bringUpTo(Schema.version(), sql);
+        sql.run("BEGIN IMMEDIATE");
+        tables.commitAt(position, disk);
+        sql.pragma("synchronous = " + usual);
+    }
+
+    private void start() throws IOException {
+        writer.start();
+        opened.push(writing::tryCommit);
+        opened.push(writer::drainAndStop);
+        if (read(snapshot -> snapshot.setting(UNCONVERTED)).isPresent()) {
+            convert();
+        } else {
+            repair().restoreFastWrites();
+        }
+        new OldJournal(root).delete();
+        findLostSegments();
+        checkpointer.start(options, cleaner);
+        opened.push(checkpointer::stop);
+    }
+
+    /** The digests count rows, so no other owner would notice that their values are gone. */
+    private void findLostSegments() throws IOException {
+        read(snapshot -> snapshot.tables().values().liveBytes()).forEach((segment, liveBytes) -> {
+            Path path = LogFile.segment(root.resolve(CommitLog.DIRECTORY), segment);
+            if (liveBytes > 0 && !LogFile.endsWithCommit(path)) {
+                log.error("{} has lost values, which must come from the other owners. Check the disk", path);
+                noteDamagedRow();
+            }
+        });
+    }
+
+    /** Moves the values of an earlier release into the log, in ordinary transactions. After a crash it does the rest. */
+    private void convert() throws IOException {
+        log.info("converting {}: the values of its registers move into the commit log", root);
+        damagedRows.add(repair().restoreAll().size());
+        checkpoint();
+        try (SqlConnection sql = connectToChange(file)) {
+            sql.run("VACUUM");
+            sql.pragma("wal_checkpoint(TRUNCATE)");
+        } catch (SQLException failed) {
+            log.warn("meta.db in {} keeps its size, and will reuse the space: {}", root, failed.getMessage());
+        }
+        String delete = "DELETE FROM settings WHERE name IN (?, ?)";
+        change(transaction -> transaction.sql().update(delete, UNCONVERTED, OldJournal.SEQUENCE));
+    }
+
+    /** Loads the native library, once per JVM. The property is set only during the loading, and an operator's own value stays. */
+    private static void unpackDriver(Path directory) throws IOException {
+        boolean isUnset = System.getProperty(UNPACK_DIRECTORY) == null;
+        if (isUnset) {
+            System.setProperty(UNPACK_DIRECTORY, directory.toString());
+        }
+        try {
+            SQLiteJDBCLoader.initialize();
+        } catch (Exception failed) {
+            throw new IOException(
+                    "the SQLite library cannot be loaded from " + System.getProperty(UNPACK_DIRECTORY)
+                            + "; if that is mounted noexec, name another directory with -D" + UNPACK_DIRECTORY,
+                    failed);
+        } finally {
+            if (isUnset) {
+                System.clearProperty(UNPACK_DIRECTORY);
+            }
+        }
+    }
+
+    private Tables connect(int cacheKib) throws IOException, SQLException {
+        SqlConnection sql = connectToChange(file);
+        opened.push(sql);
+
+        String mode = sql.text("PRAGMA journal_mode = WAL");
+        if (!mode.equals("wal")) {
+            throw new IOException(file + " cannot keep a write-ahead log (mode is '" + mode
+                    + "'): put the data directory on a local disk");
+        }
+        // NORMAL syncs only at checkpoints. With OFF a power cut could damage the file.
+        sql.pragma("synchronous = " + (options.fsync() ? "NORMAL" : "OFF"));
+        sql.pragma("cache_size = -" + cacheKib);
+        sql.pragma("temp_store = MEMORY");
+        return Tables.over(sql, segments);
+    }
+
+    private BlockingQueue<Tables> connectReaders() throws IOException, SQLException {
+        BlockingQueue<Tables> connections = new ArrayBlockingQueue<>(READERS);
+        for (int i = 0; i < READERS; i++) {
+            Tables tables = connect(READER_CACHE_KIB);
+            tables.sql().pragma("query_only = ON");
+            connections.add(tables);
+        }
+        return connections;
+    }
+
+    /** Opens a read-only connection for long queries. It accepts a file in any journal mode. */
+    static SqlConnection connectToRead(Path database) throws SQLException {
+        SQLiteConfig readOnly = new SQLiteConfig();
+        readOnly.setReadOnly(true);
+        // Set as properties, because a PRAGMA statement that stays open would keep VACUUM from beginning.
+        readOnly.setBusyTimeout(BUSY_MILLIS);
+        readOnly.setCacheSize(-READER_CACHE_KIB);
+        return new SqlConnection(JDBC.createConnection("jdbc:sqlite:" + database, readOnly.toProperties()));
+    }
+
+    /** Opens a connection that may write. */
+    static SqlConnection connectToChange(Path database) throws SQLException {
+        SQLiteConfig config = new SQLiteConfig();
+        config.setBusyTimeout(BUSY_MILLIS);
+        // The driver would run a statement of its own after each INSERT, and another one for its auto-commit.
+        config.setGetGeneratedKeys(false);
+        SQLiteConnection connection = JDBC.createConnection("jdbc:sqlite:" + database, config.toProperties());
+        connection.getConnectionConfig().setAutoCommit(false);
+        return new SqlConnection(connection);
+    }
+
+    /** Runs the function in the next group. The future completes on the writer's thread, after the commit is durable. */
+    <T> CompletableFuture<T> write(Function<SqlTransaction, T> function) {
+        return writer.submit(function);
+    }
+
+    /** How often a function has failed since the start because it met a damaged row. */
+    long damagedRows() {
+        return damagedRows.sum();
+    }
+
+    /** Checks every page. One table at a time, because the log grows during a query. */
+    Optional<String> damage() throws IOException {
+        String names = "SELECT name FROM sqlite_master WHERE type = 'table'";
+        writing.tryCommit();
+        for (String table : read(snapshot -> snapshot.sql().list(names, row -> row.text(1)))) {
+            String found;
+            try {
+                found = readers.query(snapshot -> snapshot.sql().text("PRAGMA quick_check(" + table + ")"));
+            } catch (SQLException failed) {
+                throw unreadable(failed);
+            }
+            if (!found.equals("ok")) {
+                return Optional.of(found);
+            }
+        }
+        return Optional.empty();
+    }
+
+    void noteDamagedRow() {
+        damagedRows.increment();
+    }
+
+    ValueRepair repair() {
+        return new ValueRepair(root, this);
+    }
+
+    /** See {@link Checkpointer#checkpoint}. */
+    public long checkpoint() throws IOException {
+        return checkpointer.checkpoint();
+    }
+
+    LogCleaner cleaner() {
+        return cleaner;
+    }
+
+    OpenSegments segments() {
+        return segments;
+    }
+
+    /** The cleaner deletes no segment while a thread holds the read lock. */
+    ReadWriteLock segmentsInUse() {
+        return segmentsInUse;
+    }
+
+    /** Like {@link #write}, but waits for the result. Not for the writer's thread. */
+    <T> T writeNow(Function<SqlTransaction, T> function) throws IOException {
+        return await(writer.submit(function));
+    }
+
+    /** Like {@link #writeNow}, without a result. */
+    void change(Consumer<SqlTransaction> change) throws IOException {
+        writeNow(transaction -> {
+            change.accept(transaction);
+            return true;
+        });
+    }
+
+    /** Like {@link #query}, but waits for the result. Not for the writer's thread. */
+    <T> T read(Function<SqlTransaction, T> function) throws IOException {
+        return await(query(function));
+    }
+
+    private static <T> T await(CompletableFuture<T> future) throws IOException {
+        try {
+            return future.join();
+        } catch (CompletionException failed) {
+            throw failed.getCause() instanceof IOException told ? told : new IOException(failed);
+        }
+    }
+
+    /**
+     * Runs the function on the calling thread. The future completes when all that it has seen is durable. A function that takes
+     * long on the writer's connection runs again on one of its own.
+     */
+    <T> CompletableFuture<T> query(Function<SqlTransaction, T> function) throws IOException {
+        try {
+            Optional<CompletableFuture<T>> answer = Optional.empty();
+            if (writing.isAhead()) {
+                answer = writing.query(function, true);
+                if (answer.isEmpty() && !writing.tryCommit()) {
+                    // The disk is full, so no other connection can see the newest state.
+                    answer = writing.query(function, false);
+                }
+            }
+            return answer.isPresent() ? answer.get() : CompletableFuture.completedFuture(readers.query(function));
+        } catch (SQLException failed) {
+            throw unreadable(failed);
+        } catch (UncheckedIOException failed) {
+            throw failed.getCause();
+        }
+    }
+
+    private IOException unreadable(SQLException failed) {
+        if (SqliteErrors.concernsOneRow(failed)) {
+            noteDamagedRow();
+        }
+        return new IOException("meta.db cannot be read: " + failed.getMessage(), failed);
+    }
+}

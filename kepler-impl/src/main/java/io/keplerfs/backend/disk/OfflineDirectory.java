@@ -1,0 +1,207 @@
+package io.keplerfs.backend.disk;
+
+import io.keplerfs.backend.disk.directory.DirectoryLock;
+import io.keplerfs.backend.disk.log.CommitLog;
+import io.keplerfs.backend.disk.log.LogFile;
+import io.keplerfs.backend.disk.log.OldJournal;
+import io.keplerfs.backend.disk.tables.MetadataException;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the data directory of a stopped node, or a backup of its {@code meta.db}, as far as it is undamaged. It finds the
+ * values of registers in {@code meta.db} and in the {@link CommitLog}, and the bytes of chunks. It writes nothing but the
+ * lock. Not thread-safe.
+ */
+public final class OfflineDirectory implements Closeable {
+    /** The trash counts too, because a chunk there is as good as any. */
+    private static final List<String> CHUNK_PLACES = List.of("chunks", "trash", "chunks/trash");
+
+    private final Path source;
+    private final @Nullable DirectoryLock lock;
+    private final @Nullable ReadOnlyDatabase database;
+    private final List<String> notes = new ArrayList<>();
+    private boolean hasGaps;
+
+    /**
+     * A place where a value is stored.
+     *
+     * @param ballot ballot of the value, higher for a newer one
+     * @param file file of the log, null for {@code meta.db}
+     * @param at position in that file
+     */
+    public record Place(Ballot ballot, @Nullable Path file, long at) {}
+
+    /**
+     * Identifies a value.
+     *
+     * @param fastWrite id of a fast write that was acknowledged and not delivered, null for the accepted value of the register
+     */
+    public record ValueId(RegisterKey key, @Nullable VersionId fastWrite) {}
+
+    private OfflineDirectory(Path source, @Nullable DirectoryLock lock) throws IOException {
+        this.source = source;
+        this.lock = lock;
+        this.database =
+                Files.isRegularFile(source) ? ReadOnlyDatabase.open(source) : openIfReadable(source.resolve("meta.db"));
+    }
+
+    /**
+     * Opens a data directory or a copy of a {@code meta.db}.
+     *
+     * @throws IOException if a node uses the directory, or if the path is neither
+     */
+    public static OfflineDirectory open(Path source, long nowMillis) throws IOException {
+        if (Files.isRegularFile(source)) {
+            return new OfflineDirectory(source, null);
+        }
+        if (Stream.of("chunks", CommitLog.DIRECTORY, OldJournal.DIRECTORY)
+                .map(source::resolve)
+                .noneMatch(Files::isDirectory)) {
+            throw new IOException(
+                    source + " is neither a data directory nor a backup of meta.db. Leave out a disk that is empty");
+        }
+        // A directory without write permission has no running node, so it needs no lock.
+        DirectoryLock lock = Files.isWritable(source) ? DirectoryLock.take(source, "rebuild", nowMillis) : null;
+        return new OfflineDirectory(source, lock);
+    }
+
+    private @Nullable ReadOnlyDatabase openIfReadable(Path file) {
+        if (!Files.exists(file)) {
+            notes.add("meta.db is missing");
+            return null;
+        }
+        try {
+            return ReadOnlyDatabase.open(file);
+        } catch (IOException damaged) {
+            notes.add(String.valueOf(damaged.getMessage()));
+            return null;
+        }
+    }
+
+    public Path source() {
+        return source;
+    }
+
+    /** Messages for the operator about missing and damaged parts. Complete after {@link #contents}. */
+    public List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    /** Whether the log has lost writes that meta.db cannot name. Known after {@link #contents}. */
+    public boolean hasGaps() {
+        return hasGaps;
+    }
+
+    /** Adds a message about damage that a reader of the contents has found. */
+    public void note(String note) {
+        notes.add(note);
+    }
+
+    /** Reads the whole source, and returns the places of its newest values, the best first. To be called once. */
+    public Map<ValueId, List<Place>> contents() throws IOException {
+        LogContents log = new LogContents(source, notes);
+        Map<ValueId, Place> rows = new HashMap<>();
+        hasGaps = log.hasGaps();
+        if (database != null) {
+            List<String> damage = database.visit((id, ballot) -> rows.put(id, new Place(ballot, null, 0)));
+            notes.addAll(damage);
+            boolean isKnown = log.isEmpty() || (damage.isEmpty() && removeDeleted(log, rows.keySet(), database));
+            hasGaps &= !isKnown;
+            if (!isKnown) {
+                notes.add("neither the log nor meta.db is complete: deleted files may come back");
+            }
+        }
+        Map<ValueId, List<Place>> merged = new HashMap<>();
+        log.places().forEach((id, place) -> merged.put(id, List.of(place)));
+        rows.forEach((id, row) -> merged.merge(id, List.of(row), (logged, same) -> bestFirst(logged.get(0), row)));
+        return merged;
+    }
+
+    /**
+     * Removes entries that were deleted since: if one of the two sources ends earlier and the other one is complete, entries
+     * that only the earlier one has are gone. If neither is complete, all entries stay, and the result is false.
+     */
+    private boolean removeDeleted(LogContents log, Set<ValueId> rows, ReadOnlyDatabase readable) {
+        Set<ValueId> logged = log.places().keySet();
+        try {
+            boolean behind = log.isAheadOf(readable);
+            if (!behind && (rows.containsAll(logged) || readable.isWhole())) {
+                logged.retainAll(rows);
+                return true;
+            }
+            if (behind && log.isComplete() && readable.number(MetadataDatabase.UNCONVERTED) == 0) {
+                notes.add("meta.db is behind the commit log");
+                rows.retainAll(logged);
+                return true;
+            }
+        } catch (MetadataException | MalformedMessageException damaged) {
+            notes.add("meta.db is damaged: " + damaged.getMessage());
+        }
+        return false;
+    }
+
+    /** The copy in the log comes first, because it has a checksum. */
+    private static List<Place> bestFirst(Place log, Place metadata) {
+        return metadata.ballot().compareTo(log.ballot()) > 0 ? List.of(metadata, log) : List.of(log, metadata);
+    }
+
+    /** The encoded value at this place. */
+    public byte[] value(ValueId id, Place where) throws IOException {
+        return where.file() == null
+                ? Objects.requireNonNull(database).value(id)
+                : LogFile.valueAt(where.file(), where.at()).value();
+    }
+
+    /**
+     * The bytes of a chunk, whose hash was checked just now. Empty if this directory has no good copy.
+     *
+     * @param mostBytes size limit. A longer file is no chunk
+     */
+    public Optional<ByteBuffer> chunk(ChunkId id, int mostBytes) {
+        for (String place : CHUNK_PLACES) {
+            Path file = place.endsWith("trash")
+                    ? source.resolve(place).resolve(id.toString())
+                    : ChunkFolders.find(source.resolve(place), id);
+            try {
+                if (Files.isRegularFile(file) && Files.size(file) <= mostBytes) {
+                    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+                    if (ChunkId.of(bytes).equals(id)) {
+                        return Optional.of(bytes);
+                    }
+                    notes.add(new MissingChunkException(id, "its copy in " + place + " has another hash").getMessage());
+                }
+            } catch (IOException unreadable) {
+                notes.add("chunk " + id + ": its copy in " + place + " cannot be read: " + unreadable);
+            }
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (lock) {
+            if (database != null) {
+                database.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.keplerfs.backend.disk.directory;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+
+/** Uses the real file system. */
+public final class FileDisk implements Disk {
+    /** Writes in slices, because the JDK keeps a direct buffer per thread as large as its largest write from the heap. */
+    public static final int SLICE_BYTES = 512 * 1024;
+
+    /** False on Windows, which cannot open a directory. NTFS journals names by itself. */
+    private static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
+
+    /** No limit of the store is near with so many free bytes, so an answer may be a moment old. Every put asks. */
+    private static final long PLENTY_BYTES = 4L << 30;
+
+    private record Space(long free, long total) {}
+
+    private final LoadingCache<File, Space> recentSpace = CacheBuilder.newBuilder()
+            .expireAfterWrite(Duration.ofMillis(100))
+            .build(CacheLoader.from(file -> new Space(file.getUsableSpace(), file.getTotalSpace())));
+    private final boolean fsync;
+
+    /** @param fsync false turns every force into nothing */
+    public FileDisk(boolean fsync) {
+        this.fsync = fsync;
+    }
+
+    @Override
+    public Output create(Path file) throws IOException {
+        FileChannel channel = PrivateFiles.open(file, StandardOpenOption.TRUNCATE_EXISTING);
+        return new ChannelOutput(file, channel, fsync);
+    }
+
+    @Override
+    public Output append(Path file, long length) throws IOException {
+        FileChannel channel = PrivateFiles.open(file);
+        try {
+            Output out = new ChannelOutput(file, channel.truncate(length).position(length), fsync);
+            out.force();
+            return out;
+        } catch (IOException failed) {
+            channel.close();
+            throw failed;
+        }
+    }
+
+    @Override
+    public FileChannel open(Path file) throws IOException {
+        return FileChannel.open(file, StandardOpenOption.READ);
+    }
+
+    @Override
+    public void createDirectory(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            PrivateFiles.createDirectories(directory);
+        }
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    @Override
+    public void forceDirectory(Path directory) throws IOException {
+        if (fsync && DIRECTORIES_CAN_BE_FORCED) {
+            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+                channel.force(true);
+            }
+        }
+    }
+
+    @Override
+    public long freeBytes(Path path) {
+        long recent = recentSpace.getUnchecked(path.toFile()).free();
+        return recent >= PLENTY_BYTES ? recent : path.toFile().getUsableSpace();
+    }
+
+    @Override
+    public long totalBytes(Path path) {
+        return recentSpace.getUnchecked(path.toFile()).total();
+    }
+
+    private record ChannelOutput(Path file, FileChannel channel, boolean fsync) implements Output {
+        @Override
+        public void writeUncached(ByteBuffer bytes) throws IOException {
+            int written = DirectIo.write(file, bytes);
+            channel.position(written);
+            write(bytes.slice().position(written));
+        }
+
+        @Override
+        public void write(ByteBuffer bytes) throws IOException {
+            int end = bytes.limit();
+            for (int from = bytes.position(); from < end; from += SLICE_BYTES) {
+                ByteBuffer slice = bytes.slice(from, Math.min(SLICE_BYTES, end - from));
+                while (slice.hasRemaining()) {
+                    channel.write(slice);
+                }
+            }
+        }
+
+        @Override
+        public void force() throws IOException {
+            if (fsync) {
+                // fdatasync, which covers the length of the file.
+                channel.force(false);
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            channel.close();
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.keplerfs.backend.disk.directory;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import io.keplerfs.values.NodeId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Identifies the node of a data directory: the file {@code node.json}, UTF-8, written once.
+ *
+ * <pre>
+ * {
+ *   "format": 1,                                       layout of the whole directory, counts up
+ *   "nodeId": "2f1c0e64-6d5b-4c8e-9d0a-0f6a3f7b1c22",  for ever
+ *   "label": "node-a",                                 name in the configuration
+ *   "createdMillis": 1767225600000                     since 1970
+ * }
+ * </pre>
+ *
+ * <p>In a new directory the file is called {@code node.json.tmp} until everything else is durable. A directory with only that
+ * file is unfinished, and the next start may begin it again. A directory with {@code node.json} must be complete. The id of the
+ * cluster is in the table {@code settings}, because the node learns it later.
+ */
+public record NodeFile(NodeId nodeId, String label, long createdMillis) {
+    public static final String FILE = "node.json";
+    public static final String UNPUBLISHED = "node.json.tmp";
+    /** The layout that this release writes, and the newest that it reads. */
+    static final int FORMAT = 1;
+
+    public static NodeFile read(Path directory) throws IOException {
+        Path file = directory.resolve(FILE);
+        try {
+            JsonObject json = JsonParser.parseString(Files.readString(file)).getAsJsonObject();
+            int format = json.get("format").getAsInt();
+            if (format > FORMAT) {
+                throw new IOException("data directory " + directory + " has format " + format
+                        + ", this release knows formats up to " + FORMAT + ": use a release that is at least as new");
+            }
+            return new NodeFile(
+                    NodeId.parse(json.get("nodeId").getAsString()),
+                    json.get("label").getAsString(),
+                    json.get("createdMillis").getAsLong());
+        } catch (CharacterCodingException
+                | JsonParseException
+                | IllegalStateException
+                | IllegalArgumentException
+                | UnsupportedOperationException
+                | NullPointerException damaged) {
+            throw new IOException(
+                    file + " is damaged: restore it, or wipe the directory to join as a new member", damaged);
+        }
+    }
+
+    /** Writes the file under its temporary name. {@link #publish} renames it. */
+    public void prepare(Path directory, Disk disk) throws IOException {
+        JsonObject json = new JsonObject();
+        json.addProperty("format", FORMAT);
+        json.addProperty("nodeId", nodeId.toString());
+        json.addProperty("label", label);
+        json.addProperty("createdMillis", createdMillis);
+        String text = new GsonBuilder().setPrettyPrinting().create().toJson(json) + "\n";
+        try (Disk.Output out = disk.create(directory.resolve(UNPUBLISHED))) {
+            out.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+            out.force();
+        }
+        disk.forceDirectory(directory);
+    }
+
+    static void publish(Path directory, Disk disk) throws IOException {
+        disk.rename(directory.resolve(UNPUBLISHED), directory.resolve(FILE));
+        disk.forceDirectory(directory);
+    }
+}

@@ -1,0 +1,181 @@
+package io.keplerfs.backend.disk.log;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Digest;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of the {@link CommitLog}. A frame with a checksum lets readers recognise damaged and half-written entries. The
+ * checksum depends on the entry's position, so that an entry inside a stored file is not taken for a real one.
+ *
+ * <pre>
+ * u32 length of the body | u32 CRC-32C of the body xor both halves of the position | body
+ *
+ * body: u8 1 accepted       register, ballot, value: the rest
+ *          3 fast           register, uuid id, ballot, value: the rest
+ *          5 obsolete       long position
+ *          6 statement      uint number, text SQL, list of (u8 0 uint | u8 1 long | u8 2 text | u8 3 bytes)
+ *          7 digest change  uint cell, long high, long low
+ *          8 digest flush
+ *          9 commit         long previous end, uint schema, uint segments
+ *
+ * only in the {@link OldJournal}:
+ *          0 group          long sequence
+ *          2 removed        register
+ *          4 delivered      register, uuid id
+ * </pre>
+ */
+public sealed interface LogEntry {
+    /** Bytes of the length and the checksum. */
+    int FRAME_BYTES = 8;
+
+    int GROUP = 0;
+    int ACCEPTED = 1;
+    int REMOVED = 2;
+    int FAST = 3;
+    int DELIVERED = 4;
+    int OBSOLETE = 5;
+    int STATEMENT = 6;
+    int DIGEST_CHANGE = 7;
+    int DIGEST_FLUSH = 8;
+    int COMMIT = 9;
+
+    /** An entry that stays in the log for as long as a row points to it. */
+    sealed interface Value extends LogEntry {
+        RegisterKey key();
+
+        Ballot ballot();
+
+        byte[] value();
+    }
+
+    /** The value of a register. */
+    record Accepted(RegisterKey key, Ballot ballot, byte[] value) implements Value {}
+
+    /** A fast write that waits for its delivery. */
+    record Fast(RegisterKey key, VersionId id, Ballot ballot, byte[] value) implements Value {
+        public PendingWriteRow row() {
+            return new PendingWriteRow(key, id, ballot, value);
+        }
+    }
+
+    /** Tells a rebuild that the value at this position was replaced, moved or removed. */
+    record Obsolete(long position) implements LogEntry {}
+
+    /**
+     * A statement that has changed rows.
+     *
+     * @param text empty for the text that this number had last
+     * @param values numbers, strings and byte arrays
+     */
+    record Statement(int number, String text, List<Object> values) implements LogEntry {}
+
+    /** An addition to one sum of the {@link io.keplerfs.backend.disk.tables.DigestTable}. */
+    record DigestChange(int cell, Digest difference) implements LogEntry {}
+
+    /** The additions so far were written to their table. */
+    record DigestFlush() implements LogEntry {}
+
+    /**
+     * Ends a group of transactions. A group without it has not happened.
+     *
+     * @param previousEnd position behind the group before, which was durable before this one was written
+     * @param schema version of the tables that the statements are for
+     * @param segments number of segments in use, so that a rebuild notices a lost one
+     */
+    record Commit(long previousEnd, int schema, int segments) implements LogEntry {}
+
+    record OldGroup(long sequence) implements LogEntry {}
+
+    /** @param id of a delivered fast write, null for a removed register */
+    record OldRemoval(RegisterKey key, @Nullable VersionId id) implements LogEntry {}
+
+    default ByteBuffer body() {
+        WireWriter out = new WireWriter();
+        if (this instanceof Accepted it) {
+            out.u8(ACCEPTED).register(it.key()).ballot(it.ballot()).raw(it.value());
+        } else if (this instanceof Fast it) {
+            out.u8(FAST).register(it.key()).version(it.id()).ballot(it.ballot()).raw(it.value());
+        } else if (this instanceof Obsolete it) {
+            out.u8(OBSOLETE).int64(it.position());
+        } else if (this instanceof Statement it) {
+            out.u8(STATEMENT).uint(it.number()).text(it.text()).list(it.values(), LogEntry::writeColumn);
+        } else if (this instanceof DigestChange it) {
+            Digest sum = it.difference();
+            out.u8(DIGEST_CHANGE).uint(it.cell()).int64(sum.high()).int64(sum.low());
+        } else if (this instanceof DigestFlush) {
+            out.u8(DIGEST_FLUSH);
+        } else if (this instanceof Commit it) {
+            out.u8(COMMIT).int64(it.previousEnd()).uint(it.schema()).uint(it.segments());
+        } else {
+            throw new IllegalStateException(this + " is only read");
+        }
+        return out.toBuffer();
+    }
+
+    private static void writeColumn(WireWriter out, Object value) {
+        if (value instanceof Integer small && small >= 0) {
+            out.u8(0).uint(small);
+        } else if (value instanceof Number number) {
+            out.u8(1).int64(number.longValue());
+        } else if (value instanceof String text) {
+            out.u8(2).text(text);
+        } else {
+            out.u8(3).bytes((byte[]) value);
+        }
+    }
+
+    /** @throws MalformedMessageException for an entry that only a newer release knows */
+    static LogEntry of(ByteBuffer body) {
+        WireReader in = new WireReader(body);
+        int kind = in.u8();
+        LogEntry entry = switch (kind) {
+            case ACCEPTED -> new Accepted(in.register(), in.ballot(), in.raw(in.remaining()));
+            case FAST -> new Fast(in.register(), in.version(), in.ballot(), in.raw(in.remaining()));
+            case OBSOLETE -> new Obsolete(in.int64());
+            case STATEMENT -> new Statement(in.uint(), in.text(), in.list(LogEntry::readColumn));
+            case DIGEST_CHANGE -> new DigestChange(in.uint(), new Digest(in.int64(), in.int64()));
+            case DIGEST_FLUSH -> new DigestFlush();
+            case COMMIT -> new Commit(in.int64(), in.uint(), in.uint());
+            case GROUP -> new OldGroup(in.int64());
+            case REMOVED -> new OldRemoval(in.register(), null);
+            case DELIVERED -> new OldRemoval(in.register(), in.version());
+            default -> throw new MalformedMessageException("log entry of kind " + kind);
+        };
+        in.end();
+        return entry;
+    }
+
+    private static Object readColumn(WireReader in) {
+        return switch (in.u8()) {
+            case 0 -> in.uint();
+            case 1 -> in.int64();
+            case 2 -> in.text();
+            case 3 -> in.bytes();
+            default -> throw new MalformedMessageException("column of an unknown type");
+        };
+    }
+
+    static int checksum(ByteBuffer body, long position) {
+        CRC32C crc = new CRC32C();
+        crc.update(body.duplicate());
+        return (int) crc.getValue() ^ Long.hashCode(position);
+    }
+
+    /** The body of the frame that fills the buffer. Empty if it does not match its checksum. */
+    static Optional<ByteBuffer> bodyOf(ByteBuffer frame, long position) {
+        ByteBuffer body = frame.slice(FRAME_BYTES, frame.limit() - FRAME_BYTES);
+        boolean whole = frame.getInt(0) == body.limit() && frame.getInt(Integer.BYTES) == checksum(body, position);
+        return whole ? Optional.of(body) : Optional.empty();
+    }
+}

@@ -1,0 +1,88 @@
+package io.keplerfs.backend.disk.log;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.RemovalNotification;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads single entries of the {@link CommitLog}, and keeps the files open for that. Thread-safe. */
+public final class OpenSegments implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(OpenSegments.class);
+
+    /** Enough for 32 GiB of values. */
+    private static final int MAX_OPEN = 1_024;
+
+    private final Path directory;
+    private final Cache<Long, FileChannel> open = CacheBuilder.newBuilder()
+            .maximumSize(MAX_OPEN)
+            .removalListener(OpenSegments::closeFile)
+            .build();
+
+    public OpenSegments(Path directory) {
+        this.directory = directory;
+    }
+
+    /**
+     * @throws IOException if the entry is lost
+     * @throws UncheckedIOException if the file exists and cannot be opened. That is no damage: the process may lack descriptors
+     */
+    public ByteBuffer frame(LogSpan span) throws IOException {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return read(span);
+                } catch (ClosedChannelException evictedOrInterrupted) {
+                    interrupted |= Thread.interrupted();
+                    forget(LogSpan.segment(span.position()));
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private ByteBuffer read(LogSpan span) throws IOException {
+        long segment = LogSpan.segment(span.position());
+        try {
+            FileChannel file = open.get(segment, () -> FileChannel.open(LogFile.segment(directory, segment)));
+            return LogFile.fill(ByteBuffer.allocate(span.bytes()), file, LogSpan.offset(span.position()));
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof NoSuchFileException) {
+                throw new IOException(failed.getMessage(), failed);
+            }
+            throw new UncheckedIOException(
+                    new IOException("the commit log cannot be opened: " + failed.getMessage(), failed));
+        }
+    }
+
+    /** Closes the file. The space of a deleted one comes back only then. */
+    public void forget(long segment) {
+        open.invalidate(segment);
+    }
+
+    private static void closeFile(RemovalNotification<Long, FileChannel> removed) {
+        try {
+            Objects.requireNonNull(removed.getValue()).close();
+        } catch (IOException failed) {
+            log.debug("closing segment {}", removed.getKey(), failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        open.invalidateAll();
+    }
+}

@@ -1,0 +1,106 @@
+package io.keplerfs.backend.disk.tables;
+
+import io.keplerfs.backend.disk.log.LogEntry;
+import io.keplerfs.backend.disk.log.LogSpan;
+import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.spi.RegisterKey;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Keeps the values of registers and fast writes in the {@link io.keplerfs.backend.disk.log.CommitLog}. The table {@code log_segments} counts how much of
+ * each segment is still needed, which tells the {@link io.keplerfs.backend.disk.LogCleaner} where to work.
+ */
+public record LoggedValues(SqlConnection sql, OpenSegments segments) {
+    /** Twice what a payload of 1 MiB with its ancestors and its name needs. A larger length is damage. */
+    private static final int MAX_ENTRY_BYTES = 2 << 20;
+
+    /** More than the statements that move a value take in the log, without the name of the register. */
+    private static final int MOVE_BYTES = 160;
+
+    private static final String COUNT = "INSERT INTO log_segments(number, live_bytes) VALUES (?1, ?2)"
+            + " ON CONFLICT (number) DO UPDATE SET live_bytes = live_bytes + ?2";
+
+    /** Appends a value, and releases the one that it replaces. */
+    LogSpan append(LogEntry.Value value, LogSpan replaced) {
+        LogSpan span = sql.log(value);
+        if (span.bytes() > MAX_ENTRY_BYTES) {
+            throw new IllegalArgumentException(
+                    value.key() + " takes " + span.bytes() + " bytes, at most " + MAX_ENTRY_BYTES + " fit");
+        }
+        release(value.key(), replaced);
+        count(span.position(), weight(value.key(), span));
+        return span;
+    }
+
+    void release(RegisterKey key, LogSpan span) {
+        if (!span.isNone()) {
+            sql.log(new LogEntry.Obsolete(span.position()));
+            count(span.position(), -weight(key, span));
+        }
+    }
+
+    /** The most that a move of the value appends. So a segment of moved values never seems worth cleaning again. */
+    private static int weight(RegisterKey key, LogSpan span) {
+        return span.bytes()
+                + MOVE_BYTES
+                + 3 * (key.bucket().length() + key.key().length());
+    }
+
+    private void count(long position, int bytes) {
+        sql.update(COUNT, (int) LogSpan.segment(position), bytes);
+    }
+
+    /** @throws SQLException if the entry cannot be read, which makes its row a damaged one */
+    public LogEntry.Value read(LogSpan span) throws SQLException {
+        try {
+            if (span.bytes() > LogEntry.FRAME_BYTES && span.bytes() <= MAX_ENTRY_BYTES) {
+                Optional<ByteBuffer> unwritten = sql.batch().flatMap(batch -> batch.frame(span));
+                ByteBuffer frame = unwritten.isPresent() ? unwritten.get() : segments.frame(span);
+                Optional<ByteBuffer> body = LogEntry.bodyOf(frame, span.position());
+                if (body.isPresent() && LogEntry.of(body.get()) instanceof LogEntry.Value value) {
+                    return value;
+                }
+            }
+            throw new IOException("it does not match its checksum");
+        } catch (IOException failed) {
+            throw new SQLException(
+                    "the commit log is damaged: the value at byte " + LogSpan.offset(span.position()) + " of segment "
+                            + Long.toHexString(LogSpan.segment(span.position())) + " cannot be read: "
+                            + failed.getMessage(),
+                    failed);
+        }
+    }
+
+    boolean isWhole(LogSpan span) {
+        try {
+            return !span.isNone() && read(span) != null;
+        } catch (SQLException damaged) {
+            return false;
+        }
+    }
+
+    /** By the number of the segment. */
+    public Map<Long, Long> liveBytes() {
+        Map<Long, Long> live = new HashMap<>();
+        sql.forEach("SELECT number, live_bytes FROM log_segments", row -> live.put(row.int64(1), row.int64(2)));
+        return live;
+    }
+
+    /** Whether a row points into the segment. Scans the tables. */
+    public boolean isNeeded(long segment) {
+        String inSegment = " WHERE log_position >> 32 = ? LIMIT 1";
+        return sql.exists("SELECT 1 FROM files" + inSegment, segment)
+                || sql.exists("SELECT 1 FROM intents" + inSegment, segment);
+    }
+
+    /** Removes the count of a segment. It always changes a row, so the log then ends behind that segment. */
+    public int forget(long segment) {
+        count(LogSpan.startOf(segment), 0);
+        return sql.update("DELETE FROM log_segments WHERE number = ?", segment);
+    }
+}

@@ -1,0 +1,164 @@
+package io.keplerfs.backend.disk.tables;
+
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.values.Backlog;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import java.sql.SQLException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the tasks of the replication queue in the table {@code replication_queue}. */
+interface QueueTable extends SqlTable {
+    String COLUMNS = "kind, id, target_node_id, epoch, reason, attempts, last_attempt, next_attempt, priority, bytes";
+    String SELECT = "SELECT " + COLUMNS + " FROM replication_queue ";
+    String FOR_TARGET = SELECT + "WHERE target_node_id = ? AND";
+    String DUE = " next_attempt <= ? ORDER BY next_attempt, kind, id, target_node_id LIMIT ?";
+    String PUT = "INSERT OR REPLACE INTO replication_queue(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+
+    /** The id of a task that copies a chunk begins with the 32 bytes of the chunk's id. */
+    String BACKLOG = """
+            SELECT priority, count(*), count(DISTINCT CASE WHEN priority <> 'SMALL' THEN substr(id, 1, 32) END), sum(bytes)
+              FROM replication_queue WHERE ? IN ('', kind) GROUP BY priority""";
+
+    String COPIES_FOR = """
+            SELECT count(*) FROM (SELECT 1 FROM replication_queue
+              WHERE target_node_id = ? AND priority IN ('ONE_COPY_LEFT', 'UNDER_REPLICATED', 'MOVE', 'OTHER') LIMIT ?)""";
+
+    /** Finds the targets one by one in the index, however many tasks each has. A damaged id must not hide the others. */
+    String NEXT_TARGET = """
+            SELECT target_node_id FROM replication_queue
+            WHERE target_node_id > ? AND length(target_node_id) = 16 ORDER BY target_node_id LIMIT 1""";
+
+    String REMOVE_FOR = """
+            DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN
+              (SELECT kind, id, target_node_id FROM replication_queue WHERE target_node_id = ?
+                ORDER BY priority, next_attempt, kind, id LIMIT ?)""";
+
+    @Override
+    default List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {
+        return target == null
+                ? sql().list(SELECT + "WHERE" + DUE, QueueTable::fromRow, nowMillis, limit)
+                : sql().list(FOR_TARGET + DUE, QueueTable::fromRow, target, nowMillis, limit);
+    }
+
+    @Override
+    default List<QueueRow> due(NodeId target, Priority priority, long nowMillis, int limit) {
+        return sql().list(
+                        FOR_TARGET + " priority = ? AND" + DUE,
+                        QueueTable::fromRow,
+                        target,
+                        priority,
+                        nowMillis,
+                        limit);
+    }
+
+    @Override
+    default List<Backlog> backlog() {
+        return backlogOf("");
+    }
+
+    /** @param kind empty for all kinds */
+    @Override
+    default List<Backlog> backlogOf(String kind) {
+        return sql().list(
+                        BACKLOG,
+                        row -> new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4)),
+                        kind);
+    }
+
+    @Override
+    default void makeAllDue(long nowMillis) {
+        sql().update("UPDATE replication_queue SET next_attempt = ? WHERE next_attempt > ?", nowMillis, nowMillis);
+    }
+
+    @Override
+    default long queued() {
+        return sql().number("SELECT count(*) FROM replication_queue");
+    }
+
+    @Override
+    default Optional<QueueRow> task(QueueRow like) {
+        String query = "SELECT " + COLUMNS + " FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
+        return sql().first(query, QueueTable::fromRow, like.kind(), like.id(), like.target());
+    }
+
+    @Override
+    default boolean isQueued(String kind) {
+        return sql().number("SELECT EXISTS (SELECT 1 FROM replication_queue WHERE kind = ?)", kind) > 0;
+    }
+
+    @Override
+    default long copiesQueued(Set<NodeId> targets, long most) {
+        long copies = 0;
+        for (NodeId target : targets) {
+            if (copies < most) {
+                copies += sql().number(COPIES_FOR, target, most - copies);
+            }
+        }
+        return copies;
+    }
+
+    @Override
+    default Set<NodeId> queuedTargets() {
+        Set<NodeId> targets = new LinkedHashSet<>();
+        Optional<NodeId> target = sql().first(NEXT_TARGET, row -> row.node(1), new byte[0]);
+        while (target.isPresent() && targets.add(target.get())) {
+            target = sql().first(NEXT_TARGET, row -> row.node(1), target.get());
+        }
+        return targets;
+    }
+
+    @Override
+    default int dequeueAllBut(Set<NodeId> kept, int limit) {
+        int removed = 0;
+        for (NodeId target : queuedTargets()) {
+            if (!kept.contains(target)) {
+                removed += sql().update(REMOVE_FOR, target, limit - removed);
+            }
+        }
+        return removed;
+    }
+
+    @Override
+    default void enqueue(QueueRow task) {
+        sql().update(
+                        PUT,
+                        task.kind(),
+                        task.id(),
+                        task.target(),
+                        task.epoch(),
+                        task.reason(),
+                        task.attempts(),
+                        task.lastAttemptMillis(),
+                        task.nextAttemptMillis(),
+                        task.priority(),
+                        task.bytes());
+    }
+
+    @Override
+    default void dequeue(String kind, byte[] id, NodeId target) {
+        sql().update(
+                        "DELETE FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?",
+                        kind,
+                        id,
+                        target);
+    }
+
+    private static QueueRow fromRow(SqlRow row) throws SQLException {
+        return new QueueRow(
+                row.text(1),
+                row.bytes(2),
+                row.node(3),
+                row.int64(4),
+                row.text(5),
+                row.int32(6),
+                row.int64(7),
+                row.int64(8),
+                row.constant(9, Priority.class),
+                row.int64(10));
+    }
+}

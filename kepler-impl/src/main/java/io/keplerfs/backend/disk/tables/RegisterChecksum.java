@@ -1,0 +1,68 @@
+package io.keplerfs.backend.disk.tables;
+
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.RegisterRow;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * Finds changed bits in a row of {@code files}, and keeps the one thing that must outlive them: no ballot above this time was
+ * promised or accepted. The column {@code files.checksum}:
+ *
+ * <pre>
+ * byte 0      8               12                16
+ *      | time | CRC-32C of it | CRC-32C of the row |
+ * </pre>
+ *
+ * <p>Rows of schemas up to 9 have none, until they are written again.
+ */
+final class RegisterChecksum {
+    private static final int OF_ROW = Long.BYTES + Integer.BYTES;
+    private static final int BYTES = OF_ROW + Integer.BYTES;
+
+    private RegisterChecksum() {}
+
+    static byte[] of(RegisterRow row) {
+        ByteBuffer checksum = ByteBuffer.allocate(BYTES)
+                .putLong(Math.max(row.promised().time(), row.accepted().time()));
+        return checksum.putInt(crc(checksum.array(), 0, Long.BYTES))
+                .putInt(ofRow(row))
+                .array();
+    }
+
+    static boolean fits(byte[] checksum, RegisterRow row) {
+        return checksum.length == 0
+                || (checksum.length == BYTES && ByteBuffer.wrap(checksum).getInt(OF_ROW) == ofRow(row));
+    }
+
+    /** The highest time of a ballot that the row has promised or accepted. Empty if that is damaged too. */
+    static Optional<Long> highestTime(byte[] checksum) {
+        return checksum.length == BYTES && ByteBuffer.wrap(checksum).getInt(Long.BYTES) == crc(checksum, 0, Long.BYTES)
+                ? Optional.of(ByteBuffer.wrap(checksum).getLong())
+                : Optional.empty();
+    }
+
+    private static int ofRow(RegisterRow row) {
+        CRC32C crc = new CRC32C();
+        crc.update(new WireWriter()
+                .text(row.key().bucket())
+                .int64(row.key().shard())
+                .text(row.key().key())
+                .ballot(row.promised())
+                .ballot(row.accepted())
+                .bool(row.live())
+                .uint(row.value().length)
+                .toBuffer());
+        crc.update(row.value());
+        crc.update(row.memory());
+        // Rows of earlier releases are listed whole, so their checksums stay right.
+        return (int) crc.getValue() ^ (row.live() ? row.value().length - row.listedBytes() : 0);
+    }
+
+    private static int crc(byte[] bytes, int from, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, from, length);
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,145 @@
+package io.keplerfs.backend.disk.tables;
+
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Bytes;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRange;
+import io.keplerfs.spi.RegisterRow;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Finds the registers of a {@link RegisterRange} in the table {@code files}, with one statement that walks the index {@code
+ * files_live}. The index has all that a listing shows, in the column {@code listed}:
+ *
+ * <pre>
+ * ballot accepted | begin of the value | u32 CRC-32C of the key and these two, xor the shard
+ * </pre>
+ *
+ * <p>If that column is empty or damaged, the listing reads the register. Parameters of every statement:
+ *
+ * <pre>
+ * ?1 bucket
+ * ?2 the key to begin at or above
+ * ?3 above every key with the prefix
+ * ?4 one byte for each shard, 1 if the range has it
+ * ?5 limit
+ * ?6 first byte where the delimiter may begin, counted from 1
+ * ?7 the delimiter
+ * ?8 number of its bytes
+ * </pre>
+ */
+final class RegisterListing {
+    /** Names the index, because SQLite may otherwise scan the whole table with every tombstone in it. */
+    private static final String LIVE = " FROM files INDEXED BY files_live WHERE bucket = ?1 AND listed_bytes > 0"
+            + " AND substr(?4, shard + 1, 1) = x'01' AND ";
+
+    private static final String BELOW_END_BY_KEY = " AND key < CAST(?3 AS TEXT) ORDER BY key LIMIT ";
+    private static final String SELECT = "SELECT shard, key, listed" + LIVE;
+    private static final String PLAIN_END = BELOW_END_BY_KEY + "?5";
+    private static final String LIST_FROM = SELECT + "key >= ?2" + PLAIN_END;
+    private static final String LIST_ABOVE = SELECT + "key > ?2" + PLAIN_END;
+
+    /** As bytes, because SQLite counts characters in text and ends it at U+0000. */
+    private static final String BYTES = "CAST(found.key AS BLOB)";
+
+    private static final String DELIMITER_AT = "instr(substr(" + BYTES + ", ?6), ?7)";
+    /** UTF-8 never has the byte 0xFF. So a common prefix followed by it is above every key with that prefix. */
+    private static final String BEYOND = "CASE " + DELIMITER_AT + " WHEN 0 THEN found.key ELSE CAST(substr(" + BYTES
+            + ", 1, ?6 + " + DELIMITER_AT + " + ?8 - 2) || x'ff' AS TEXT) END";
+
+    private static final int FOLDED_COLUMN = 4;
+    private static final int BALLOT_BYTES = 24;
+
+    private static final String FOLDED_FROM = folded("key >= ?2");
+    private static final String FOLDED_ABOVE = folded("key > ?2");
+
+    private RegisterListing() {}
+
+    /**
+     * Seeks from each entry of the listing to the next, however many keys a folder has. The queue of the recursion never has
+     * more than one row, so the entries come in order.
+     */
+    private static String folded(String begin) {
+        return "WITH RECURSIVE found(key) AS (SELECT (SELECT key" + LIVE + begin + BELOW_END_BY_KEY + "1)"
+                + " UNION ALL SELECT (SELECT key" + LIVE + "key > " + BEYOND + BELOW_END_BY_KEY + "1)"
+                + " FROM found WHERE found.key IS NOT NULL LIMIT ?5)"
+                + " SELECT named.shard, named.key, named.listed, " + DELIMITER_AT
+                + " FROM found CROSS JOIN files AS named INDEXED BY files_live"
+                + " WHERE named.bucket = ?1 AND named.key = found.key AND named.listed_bytes > 0"
+                + " AND substr(?4, named.shard + 1, 1) = x'01'";
+    }
+
+    /** The column {@code listed} of a register. A long one would make the index slow for all. */
+    static byte[] column(RegisterRow row) {
+        if (!row.live() || row.listedBytes() > RegisterTable.MAX_VALUE_IN_ROW) {
+            return new byte[0];
+        }
+        ByteBuffer listed = ByteBuffer.allocate(BALLOT_BYTES + row.listedBytes() + Integer.BYTES)
+                .put(new WireWriter().ballot(row.accepted()).toBuffer())
+                .put(row.value(), 0, row.listedBytes());
+        byte[] key = row.key().key().getBytes(StandardCharsets.UTF_8);
+        return listed.putInt(checksum(key, row.key().shard(), listed.array())).array();
+    }
+
+    private static int checksum(byte[] key, int shard, byte[] listed) {
+        CRC32C crc = new CRC32C();
+        crc.update(key);
+        crc.update(listed, 0, listed.length - Integer.BYTES);
+        return (int) crc.getValue() ^ shard;
+    }
+
+    private static RegisterRow fromRow(SqlRow row, RegisterTable table, RegisterRange range) throws SQLException {
+        byte[] name = row.bytes(2);
+        RegisterKey key = new RegisterKey(range.bucket(), row.int32(1), new String(name, StandardCharsets.UTF_8));
+        if (!range.fold().delimiter().isEmpty() && row.int64(FOLDED_COLUMN) > 0) {
+            return RegisterRow.folded(key);
+        }
+        byte[] listed = row.bytes(3);
+        int end = listed.length - Integer.BYTES;
+        if (end > BALLOT_BYTES && ByteBuffer.wrap(listed).getInt(end) == checksum(name, key.shard(), listed)) {
+            return RegisterRow.listed(
+                    key, new WireReader(listed).ballot(), Arrays.copyOfRange(listed, BALLOT_BYTES, end));
+        }
+        RegisterRow whole = table.find(key).row();
+        if (!whole.live()) {
+            throw RegisterTable.damaged(key);
+        }
+        return range.shown(whole);
+    }
+
+    static List<RegisterRow> of(RegisterTable table, RegisterRange range) {
+        SqlConnection sql = table.sql();
+        SqlConnection.RowMapper<RegisterRow> shown = row -> fromRow(row, table, range);
+        String prefix = range.fold().prefix();
+        String after = range.after();
+        // One lower bound, not two: SQLite would seek to the first and skip row by row to the second.
+        boolean fromPrefix = after == null || RegisterKey.compareKeys(after, prefix) < 0;
+        String begin = fromPrefix ? prefix : String.valueOf(after);
+        byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
+        byte[] aboveAll = Bytes.concat(utf8, new byte[] {(byte) 0xff});
+        List<Object> values = Lists.newArrayList(range.bucket(), begin, aboveAll, map(range.shards()), range.limit());
+        byte[] delimiter = range.fold().delimiter().getBytes(StandardCharsets.UTF_8);
+        if (delimiter.length == 0) {
+            return sql.list(fromPrefix ? LIST_FROM : LIST_ABOVE, shown, values.toArray());
+        }
+        Collections.addAll(values, utf8.length + 1, delimiter, delimiter.length);
+        return sql.list(fromPrefix ? FOLDED_FROM : FOLDED_ABOVE, shown, values.toArray());
+    }
+
+    private static byte[] map(Collection<Integer> shards) {
+        byte[] map = new byte[shards.isEmpty() ? 0 : Collections.max(shards) + 1];
+        for (int shard : shards) {
+            map[shard] = 1;
+        }
+        return map;
+    }
+}

@@ -1,0 +1,305 @@
+package io.keplerfs.backend.disk.tables;
+
+import com.google.common.collect.Lists;
+import io.keplerfs.backend.disk.log.LogEntry;
+import io.keplerfs.backend.disk.log.LogSpan;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.DigestCell;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.StampedRegister;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps registers in the table {@code files}. A row points to its value in the {@link io.keplerfs.backend.disk.log.CommitLog}. A short value is in the row
+ * too. So is every value in a backup, and in a row of an earlier release until it is converted.
+ *
+ * @param recent registers that transactions have read, until SQLite commits or rolls back. Each request reads the floor of its
+ *     shard, most read a register before they write it, and an accept follows a promise
+ */
+public record RegisterTable(
+        SqlConnection sql, DigestTable digests, LoggedValues values, Map<RegisterKey, Stored> recent) {
+    /** Tombstones, locks, buckets and the manifests of a few chunks are shorter. */
+    static final int MAX_VALUE_IN_ROW = 512;
+
+    public static final String OF_EVERY_SCHEMA =
+            "bucket, shard, key, promised_time, promised_node, accepted_time, accepted_node, value, memory";
+    public static final String COLUMNS = OF_EVERY_SCHEMA + ", listed_bytes, checksum, log_position, log_bytes";
+    public static final String THIS_KEY = " WHERE bucket = ?1 AND shard = ?2 AND key = ?3";
+
+    /** Where {@link #COLUMNS} has them. */
+    private static final int VALUE = 8;
+
+    private static final int CHECKSUM = 11;
+    private static final int SPAN = 12;
+
+    private static final String SELECT = "SELECT " + COLUMNS + " FROM files ";
+    private static final String ORDER = " ORDER BY bucket, shard, key LIMIT ?";
+    private static final String ABOVE = "(bucket, shard, key) > (?, ?, ?)" + ORDER;
+    private static final String ALL = SELECT + "WHERE " + ABOVE;
+
+    /** Names the index, because SQLite may otherwise scan the whole table with every live register in it. */
+    private static final String NOT_LIVE = SELECT + "INDEXED BY files_not_live WHERE listed_bytes = 0 AND " + ABOVE;
+
+    /** The stamp of a new value, given the stamp of the present time as ?15. That is 0 if the value stays. */
+    private static final String NEXT_STAMP =
+            "(SELECT max(?15, coalesce(max(stamp), 0) + 1) FROM files WHERE bucket = ?1 AND stamp > 0)";
+
+    private static final String INSERT = "INSERT INTO files(" + COLUMNS + ", listed, stamp, cell)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, iif(?15, " + NEXT_STAMP + ", 0), ?16)";
+
+    /** SQLite rewrites an index if a statement sets one of its columns. So these two set only what changes. */
+    private static final String ACCEPT =
+            "UPDATE files SET (promised_time, promised_node, accepted_time, accepted_node, value, memory,"
+                    + " listed_bytes, checksum, log_position, log_bytes, listed, stamp)"
+                    + " = (?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, iif(?15, " + NEXT_STAMP + ", stamp))"
+                    + THIS_KEY;
+
+    private static final String PROMISE =
+            "UPDATE files SET promised_time = ?4, promised_node = ?5, checksum = ?6" + THIS_KEY;
+
+    private static final String STAMPED_ABOVE = " FROM files WHERE bucket = ?1 AND stamp > 0 AND stamp > ?2";
+
+    private static final String STAMPED = "SELECT bucket, shard, key, accepted_time, accepted_node, stamp"
+            + STAMPED_ABOVE
+            + " AND stamp <= (SELECT max(stamp) FROM (SELECT stamp" + STAMPED_ABOVE + " ORDER BY stamp LIMIT ?3))"
+            + " ORDER BY stamp";
+
+    /** At most 16 MiB together. */
+    private static final int MAX_RECENT = 512;
+
+    private static final int MAX_RECENT_VALUE_BYTES = 32 * 1024;
+
+    private static final int NOWHERE = -1;
+    private static final byte[] NONE = new byte[0];
+
+    /** A register and the place of its value in the log. */
+    record Stored(RegisterRow row, LogSpan span, boolean exists) {}
+
+    /**
+     * The state of a row.
+     *
+     * @param isUnlogged whether the row is sound and has a value that the log lacks
+     * @param replacement see {@link io.keplerfs.spi.Store#damagedRegisters}. Empty if the row is sound, or if nobody knows what it
+     *     has promised
+     */
+    public record Check(RegisterKey key, boolean isSound, boolean isUnlogged, Optional<RegisterRow> replacement) {}
+
+    Stored find(RegisterKey key) {
+        return byKey(key, row -> stored(key, row))
+                .orElseGet(() -> new Stored(RegisterRow.untouched(key), LogSpan.NONE, false));
+    }
+
+    /** Like {@link #find}, for transactions. */
+    Stored findRecent(RegisterKey key) {
+        Stored known = recent.get(key);
+        return known != null ? known : remember(find(key));
+    }
+
+    private Stored remember(Stored stored) {
+        if (recent.size() == MAX_RECENT) {
+            recent.clear();
+        }
+        if (stored.row().value().length <= MAX_RECENT_VALUE_BYTES) {
+            recent.put(stored.row().key(), stored);
+        }
+        return stored;
+    }
+
+    /** Runs a statement whose first three values are the key. Every change of a row goes through here. */
+    private void change(String statement, RegisterKey key, Object... others) {
+        recent.remove(key);
+        sql.update(statement, Lists.asList(key, others).toArray());
+    }
+
+    private <T> Optional<T> byKey(RegisterKey key, SqlConnection.RowMapper<T> mapper) {
+        return sql.first(SELECT + THIS_KEY, mapper, key);
+    }
+
+    List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {
+        return page(ALL, this::fromRow, cursor, limit);
+    }
+
+    List<RegisterRow> notLiveAfter(@Nullable RegisterKey cursor, int limit) {
+        return page(NOT_LIVE, this::fromRow, cursor, limit);
+    }
+
+    private <T> List<T> page(String query, SqlConnection.RowMapper<T> mapper, @Nullable RegisterKey cursor, int limit) {
+        RegisterKey above = cursor == null ? new RegisterKey("", -1, "") : cursor;
+        return sql.list(query, mapper, above, limit);
+    }
+
+    boolean isEmpty() {
+        return sql.number("SELECT EXISTS(SELECT 1 FROM files)") == 0;
+    }
+
+    long stampOf(RegisterKey key) {
+        return sql.number("SELECT stamp FROM files" + THIS_KEY, key);
+    }
+
+    List<StampedRegister> stampedAfter(String bucket, long stamp, int limit) {
+        return sql.list(
+                STAMPED,
+                row -> new StampedRegister(row.register(1), row.ballot(4), row.int64(6)),
+                bucket,
+                stamp,
+                limit);
+    }
+
+    void restamp(RegisterKey key, long stamp) {
+        change("UPDATE files SET stamp = ?4" + THIS_KEY, key, stamp);
+    }
+
+    void put(RegisterRow row, long nowMillis) {
+        Stored before = findRecent(row.key());
+        RegisterRow old = before.row();
+        if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
+            long stamp = row.accepted().equals(old.accepted()) ? 0 : Math.max(1, StampedRegister.stampAt(nowMillis));
+            write(row, log(row, before.span()), before, stamp);
+        } else if (before.exists()
+                && row.listedBytes() == old.listedBytes()
+                && Arrays.equals(row.memory(), old.memory())) {
+            change(PROMISE, row.key(), row.promised(), RegisterChecksum.of(row));
+            remember(new Stored(row, before.span(), true));
+        } else {
+            write(row, before.span(), before, 0);
+        }
+    }
+
+    private LogSpan log(RegisterRow row, LogSpan replaced) {
+        if (row.value().length == 0) {
+            values.release(row.key(), replaced);
+            return LogSpan.NONE;
+        }
+        return values.append(new LogEntry.Accepted(row.key(), row.accepted(), row.value()), replaced);
+    }
+
+    private void write(RegisterRow row, LogSpan span, Stored before, long stamp) {
+        RegisterKey key = row.key();
+        DigestCell cell = DigestCell.of(key);
+        int counted = DigestCell.counts(row) ? cell.index() : NOWHERE;
+        digests.registerChanged(cell, key, before.row().accepted(), row.accepted());
+        byte[] inRow = span.isNone() || row.value().length <= MAX_VALUE_IN_ROW ? row.value() : NONE;
+        List<Object> columns = Lists.newArrayList(row.promised(), row.accepted(), inRow, row.memory());
+        Collections.addAll(columns, row.listedBytes(), RegisterChecksum.of(row), span.position(), span.bytes());
+        Collections.addAll(columns, RegisterListing.column(row), stamp);
+        if (!before.exists()) {
+            columns.add(counted);
+        }
+        change(before.exists() ? ACCEPT : INSERT, key, columns.toArray());
+        if (before.exists() && DigestCell.counts(row) != DigestCell.counts(before.row())) {
+            change("UPDATE files SET cell = ?4" + THIS_KEY, key, counted);
+        }
+    }
+
+    /** Appends the value to the log once more, if the row still points to this place. */
+    public void move(LogEntry.Accepted value, LogSpan from) {
+        RegisterKey key = value.key();
+        if (sql.number("SELECT log_position FROM files" + THIS_KEY, key) == from.position()) {
+            long to = values.append(value, from).position();
+            change("UPDATE files SET log_position = ?4" + THIS_KEY, key, to);
+        }
+    }
+
+    /** Gives the log the value that the row has. */
+    public void logAgain(RegisterKey key) {
+        Stored stored = find(key);
+        if (stored.exists()) {
+            write(stored.row(), log(stored.row(), stored.span()), stored, 0);
+        }
+    }
+
+    void remove(RegisterKey key) {
+        Stored stored = findRecent(key);
+        if (stored.exists()) {
+            digests.registerChanged(DigestCell.of(key), key, stored.row().accepted(), Ballot.ZERO);
+            delete(key, stored.span());
+        }
+    }
+
+    private void delete(RegisterKey key, LogSpan span) {
+        change("DELETE FROM files" + THIS_KEY, key);
+        values.release(key, span);
+    }
+
+    void setAside(RegisterKey key) {
+        Stored stored = findRecent(key);
+        if (stored.exists()) {
+            RegisterRow row = stored.row();
+            String put =
+                    "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)";
+            sql.update(put, key, row.promised(), row.accepted(), row.value(), row.memory());
+            remove(key);
+        }
+    }
+
+    /** Checks the rows above the cursor, and their values in the log. */
+    public List<Check> check(@Nullable RegisterKey cursor, int limit) {
+        return page(ALL, this::check, cursor, limit);
+    }
+
+    private Check check(SqlRow row) throws SQLException {
+        RegisterKey key = row.register(1);
+        try {
+            LogSpan span = stored(key, row).span();
+            return new Check(key, true, row.bytes(VALUE).length > 0 && !values.isWhole(span), Optional.empty());
+        } catch (SQLException damaged) {
+            Optional<RegisterRow> replacement = RegisterChecksum.highestTime(row.bytes(CHECKSUM))
+                    .map(time ->
+                            new RegisterRow(key, new Ballot(time + 1, Ballot.ZERO.node()), Ballot.ZERO, NONE, NONE));
+            return new Check(key, false, false, replacement);
+        }
+    }
+
+    /** The damaged row as it was, if this value from the log fits its checksum. */
+    Optional<RegisterRow> restored(LogEntry.Accepted entry) {
+        return byKey(entry.key(), row -> {
+                    try {
+                        return Optional.of(checked(entry.key(), row, entry.ballot(), entry.value()));
+                    } catch (SQLException stillDamaged) {
+                        return Optional.<RegisterRow>empty();
+                    }
+                })
+                .flatMap(restored -> restored);
+    }
+
+    /** Whether the register was damaged. Its digest must be counted again. */
+    boolean removeDamaged(RegisterKey key) {
+        boolean damaged = byKey(key, this::check).flatMap(Check::replacement).isPresent();
+        if (damaged) {
+            delete(key, byKey(key, row -> row.span(SPAN)).orElseThrow());
+        }
+        return damaged;
+    }
+
+    public RegisterRow fromRow(SqlRow row) throws SQLException {
+        return stored(row.register(1), row).row();
+    }
+
+    private Stored stored(RegisterKey key, SqlRow row) throws SQLException {
+        LogSpan span = row.span(SPAN);
+        byte[] inRow = row.bytes(VALUE);
+        byte[] value =
+                inRow.length > 0 || span.isNone() ? inRow : values.read(span).value();
+        return new Stored(checked(key, row, row.ballot(6), value), span, true);
+    }
+
+    private static RegisterRow checked(RegisterKey key, SqlRow row, Ballot accepted, byte[] value) throws SQLException {
+        RegisterRow register = new RegisterRow(key, row.ballot(4), accepted, value, row.bytes(9), row.int32(10));
+        if (!RegisterChecksum.fits(row.bytes(CHECKSUM), register)) {
+            throw damaged(key);
+        }
+        return register;
+    }
+
+    static SQLException damaged(RegisterKey key) {
+        return new SQLException(
+                "meta.db is damaged: the row of " + key.bucket() + "/" + key.key() + " does not match its checksum");
+    }
+}

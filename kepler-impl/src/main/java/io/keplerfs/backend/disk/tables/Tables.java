@@ -1,0 +1,44 @@
+package io.keplerfs.backend.disk.tables;
+
+import com.google.common.primitives.Longs;
+import io.keplerfs.backend.disk.directory.Disk;
+import io.keplerfs.backend.disk.log.CommitLog;
+import io.keplerfs.backend.disk.log.OpenSegments;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+
+/** One connection, and the tables that keep something in memory or in the commit log. For the others see {@link SqlTable}. */
+public record Tables(
+        SqlConnection sql,
+        RegisterTable registers,
+        PendingWriteTable pendingWrites,
+        SettingTable settings,
+        DigestTable digests,
+        LoggedValues values) {
+    public static Tables over(SqlConnection sql, OpenSegments segments) {
+        LoggedValues values = new LoggedValues(sql, segments);
+        DigestTable digests = new DigestTable(sql);
+        RegisterTable registers = new RegisterTable(sql, digests, values, new HashMap<>());
+        return new Tables(sql, registers, new PendingWriteTable(sql, values), new SettingTable(sql), digests, values);
+    }
+
+    /** Commits the open transaction, which has all groups of the log before this position. */
+    public void commitAt(long position, Disk disk) throws SQLException {
+        try {
+            digests.flush();
+            sql.updateUnlogged(SettingTable.PUT, List.of(CommitLog.POSITION, Longs.toByteArray(position)));
+        } catch (MetadataException failed) {
+            throw failed.sqlCause();
+        }
+        disk.commit(() -> sql.run("COMMIT"));
+        registers.recent().clear();
+    }
+
+    /** Discards the open transaction, if there is one. */
+    public void rollBack() {
+        registers.recent().clear();
+        digests.discard();
+        sql.rollBack();
+    }
+}

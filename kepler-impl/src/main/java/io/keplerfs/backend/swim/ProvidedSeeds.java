@@ -1,0 +1,88 @@
+package io.keplerfs.backend.swim;
+
+import io.keplerfs.SeedProvider;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks a {@link SeedProvider} again and again, and keeps its last good answer. Each call has a thread of its own, because it is
+ * code of the application and may never return. {@link #tick} is confined to the thread of the protocol.
+ */
+final class ProvidedSeeds {
+    private static final Duration ASK_ALONE = Duration.ofSeconds(1);
+
+    /** Among members, seeds only serve to find a second cluster. A registry should not pay much for that. */
+    private static final Duration ASK_AMONG_MEMBERS = Duration.ofSeconds(30);
+
+    private static final Duration INTERRUPT_AFTER = Duration.ofSeconds(10);
+    private static final Logger log = LoggerFactory.getLogger(ProvidedSeeds.class);
+
+    private final SeedProvider provider;
+    private final ThreadFactory threads;
+    private volatile List<GossipAddress> last = List.of();
+    private volatile @Nullable Thread call;
+    private volatile boolean failing;
+    private long askedNanos;
+
+    ProvidedSeeds(SeedProvider provider, ThreadFactory threads) {
+        this.provider = provider;
+        this.threads = threads;
+    }
+
+    /** The last good answer. Empty before the first one. */
+    List<GossipAddress> last() {
+        return last;
+    }
+
+    /** Starts a call if one is due, or interrupts one that takes too long. Never waits. */
+    void tick(boolean alone, long nowNanos) {
+        Thread latest = call;
+        Duration age = Duration.ofNanos(nowNanos - askedNanos);
+        if (latest != null && latest.isAlive()) {
+            if (age.compareTo(INTERRUPT_AFTER) >= 0) {
+                warnOnce("has not answered for " + age.toSeconds() + " s", null);
+                latest.interrupt();
+            }
+        } else if (latest == null || age.compareTo(alone ? ASK_ALONE : ASK_AMONG_MEMBERS) >= 0) {
+            askedNanos = nowNanos;
+            Thread next = threads.newThread(this::ask);
+            call = next;
+            next.start();
+        }
+    }
+
+    private void ask() {
+        try {
+            List<GossipAddress> answer =
+                    provider.seeds().stream().map(GossipAddress::parse).toList();
+            if (failing || !answer.equals(last)) {
+                log.info("the seed provider names {}", answer);
+            }
+            last = answer;
+            failing = false;
+        } catch (IOException | RuntimeException | LinkageError failure) {
+            warnOnce("failed", failure);
+        }
+    }
+
+    private void warnOnce(String what, @Nullable Throwable cause) {
+        if (!failing) {
+            failing = true;
+            log.warn("the seed provider {}. This node asks again, and uses the seeds {} meanwhile", what, last, cause);
+        }
+    }
+
+    /** Interrupts a running call, and does not wait for it. Call it after the last {@link #tick}. */
+    void close() {
+        failing = true; // The interrupt deserves no warning.
+        Thread latest = call;
+        if (latest != null) {
+            latest.interrupt();
+        }
+    }
+}

@@ -1,0 +1,19 @@
+/**
+ * Carries calls between nodes over TCP: the {@link io.keplerfs.spi.Transport} of real clusters.
+ *
+ * <p>It uses blocking sockets with threads of their own, and one connection per peer, lane and direction. The caller opens it,
+ * sends requests on it and receives the answers. Blocking reads of a whole chunk into a reused heap array cost less CPU time than
+ * an event loop that gets it in pieces. Small messages have a connection of their own, so they never wait behind chunks.
+ *
+ * <pre>
+ * caller:    TcpTransport → Link (per peer and lane: state, PendingCalls) → Dialer → Handshake → Connection
+ * called:    Lobby → ConnectionAcceptor → Handshake → Connection → IncomingConnection (reads requests, sends answers)
+ *            → IncomingRequest (the responder)
+ * both:      FrameHeader, FrameReader, FrameWriter (bytes), Ticker (every time limit), Threads (every thread)
+ * secret:    Tickets (who is worth a handshake), TlsChannel (below greeting and frames)
+ * </pre>
+ */
+@NullMarked
+package io.keplerfs.backend.tcp;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,44 @@
+package io.keplerfs.base.net;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/** The certificates that one end of a TLS connection trusts. */
+public record Authorities(List<X509Certificate> certificates) {
+    /** Those of a PEM file and those of the JVM. */
+    public static Authorities ofJvmAnd(Path file) throws IOException, GeneralSecurityException {
+        List<X509Certificate> all = new ArrayList<>(Pem.read(file).certificates());
+        all.addAll(List.of(trustManagerOf(null).getAcceptedIssuers()));
+        return new Authorities(List.copyOf(all));
+    }
+
+    /** Accepts the chains that lead to one of the certificates. */
+    public X509TrustManager trustManager() throws IOException, GeneralSecurityException {
+        KeyStore store = emptyStore();
+        for (X509Certificate certificate : certificates) {
+            store.setCertificateEntry("authority-" + store.size(), certificate);
+        }
+        return trustManagerOf(store);
+    }
+
+    /** The store stays in memory. PKCS#12 would spend a tenth of a second to encrypt a key. */
+    static KeyStore emptyStore() throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        return store;
+    }
+
+    private static X509TrustManager trustManagerOf(@Nullable KeyStore store) throws GeneralSecurityException {
+        TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+        factory.init(store);
+        return (X509TrustManager) factory.getTrustManagers()[0];
+    }
+}

@@ -1,0 +1,190 @@
+package io.keplerfs.base.wire;
+
+import com.google.common.base.Utf8;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeAddress;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * Reads values from bytes of a peer or a disk. {@link WireWriter} draws their formats. Each length is compared with the
+ * remaining bytes before memory is allocated for it. Throws only {@link MalformedMessageException}.
+ */
+public final class WireReader {
+    private final ByteBuffer bytes;
+
+    /** Reads between position and limit. The position of the given buffer does not change. */
+    public WireReader(ByteBuffer bytes) {
+        this.bytes = bytes.slice();
+    }
+
+    public WireReader(byte[] bytes) {
+        this(ByteBuffer.wrap(bytes));
+    }
+
+    public int u8() {
+        need(1);
+        return bytes.get() & 0xff;
+    }
+
+    public boolean bool() {
+        int value = u8();
+        if (value > 1) {
+            throw new MalformedMessageException("a boolean is 0 or 1, not " + value);
+        }
+        return value == 1;
+    }
+
+    public int uint() {
+        long value = 0;
+        for (int shift = 0; shift < 35; shift += 7) {
+            int group = u8();
+            value |= (long) (group & 0x7f) << shift;
+            if (group < 0x80) {
+                if (value > Integer.MAX_VALUE) {
+                    throw new MalformedMessageException("uint is too large: " + value);
+                }
+                return (int) value;
+            }
+        }
+        throw new MalformedMessageException("uint has more than 5 bytes");
+    }
+
+    public long int64() {
+        need(Long.BYTES);
+        return bytes.getLong();
+    }
+
+    public byte[] bytes() {
+        return raw(uint());
+    }
+
+    public byte[] raw(int length) {
+        need(length);
+        byte[] value = new byte[length];
+        bytes.get(value);
+        return value;
+    }
+
+    public String text() {
+        byte[] encoded = bytes();
+        if (!Utf8.isWellFormed(encoded)) {
+            throw new MalformedMessageException("text of " + encoded.length + " bytes is not UTF-8");
+        }
+        return new String(encoded, StandardCharsets.UTF_8);
+    }
+
+    public UUID uuid() {
+        return new UUID(int64(), int64());
+    }
+
+    public Map<String, String> pairs() {
+        Map<String, String> pairs = new HashMap<>();
+        for (int left = uint(); left > 0; left--) {
+            pairs.put(text(), text());
+        }
+        return pairs;
+    }
+
+    public NodeId node() {
+        return new NodeId(uuid());
+    }
+
+    public VersionId version() {
+        return new VersionId(uuid());
+    }
+
+    public ChunkId chunk() {
+        return ChunkId.ofHash(raw(ChunkId.BYTES));
+    }
+
+    public Ballot ballot() {
+        return new Ballot(int64(), node());
+    }
+
+    public NodeAddress address() {
+        return value(() -> new NodeAddress(text(), uint(), uint(), uint()));
+    }
+
+    public RegisterKey register() {
+        return new RegisterKey(text(), uint(), text());
+    }
+
+    /**
+     * Reads a list. Each element takes at least one byte, so a false count cannot allocate more than the size of the message.
+     */
+    public <T> List<T> list(Function<WireReader, T> element) {
+        int count = uint();
+        need(count);
+        List<T> values = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            values.add(element.apply(this));
+        }
+        return values;
+    }
+
+    public Pin pin() {
+        return new Pin(version(), text(), text());
+    }
+
+    public <T> Optional<T> optional(Function<WireReader, T> element) {
+        return bool() ? Optional.of(element.apply(this)) : Optional.empty();
+    }
+
+    /** Reads the number of a format, which must be this one. */
+    public WireReader format(String what, int known) {
+        int format = u8();
+        if (format != known) {
+            throw new MalformedMessageException(what + " format " + format + ", this version reads " + known);
+        }
+        return this;
+    }
+
+    /** Reads a constant of an enum by its ordinal. */
+    public <E extends Enum<E>> E constant(Class<E> type) {
+        E[] constants = type.getEnumConstants();
+        int ordinal = u8();
+        if (ordinal >= constants.length) {
+            throw new MalformedMessageException(type.getSimpleName() + " has no constant " + ordinal);
+        }
+        return constants[ordinal];
+    }
+
+    /** Creates a value. If its constructor refuses the arguments, the message is malformed. */
+    public <T> T value(java.util.function.Supplier<T> construction) {
+        try {
+            return construction.get();
+        } catch (IllegalArgumentException refused) {
+            throw new MalformedMessageException(String.valueOf(refused.getMessage()));
+        }
+    }
+
+    public int remaining() {
+        return bytes.remaining();
+    }
+
+    /** Must be the last call. Remaining bytes mean that reader and writer disagree. */
+    public void end() {
+        if (bytes.hasRemaining()) {
+            throw new MalformedMessageException(bytes.remaining() + " bytes too many");
+        }
+    }
+
+    private void need(int length) {
+        if (length > bytes.remaining()) {
+            throw new MalformedMessageException(length + " bytes announced, " + bytes.remaining() + " left");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package io.keplerfs.cluster.monitor;
+
+import com.google.common.collect.ImmutableMap;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.values.Backlog;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What one node says about itself. Readers ignore bytes after the end, so that later versions can add fields.
+ *
+ * <pre>
+ * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
+ * copies  long checked epoch | long damaged | bool rebalancing | queued moves | queued hints | long cap | bool paused
+ *         | rates to | rates from
+ * rates   list of (node | long bytes per second)
+ * queued  long lacking | long last copy | long done | long left
+ * sample  long received | long sent | long slowest | long bytes used | long chunks
+ * </pre>
+ *
+ * @param version version of the library
+ * @param startedAt start of the node on its own wall clock
+ * @param diskBytes size of the disk, {@link Long#MAX_VALUE} if unlimited
+ * @param freeBytes free part of the disk
+ * @param diskFull whether the node refuses new files
+ * @param copies copies that the node lacks or owes
+ * @param traffic oldest first
+ */
+public record NodeReport(
+        String version,
+        Instant startedAt,
+        long diskBytes,
+        long freeBytes,
+        boolean diskFull,
+        Copies copies,
+        List<TrafficMeter.Sample> traffic) {
+
+    /**
+     * The part of one node in repair.
+     *
+     * @param checkedEpoch the settled view in which the node has all its copies and owes none, else 0
+     * @param damagedChunks needed chunks whose copy on this node is damaged
+     * @param rebalancing whether it fetches chunks because the view has changed
+     * @param moves copies for the new owners of a view
+     * @param hints copies that a put, a get or a repair job has found missing
+     * @param capBytesPerSecond its limit for copies
+     * @param paused whether an operator has paused its copies
+     * @param bytesPerSecondTo measured rate of copies for each receiver
+     * @param bytesPerSecondFrom measured rate of the copies that it fetches for itself, for each sender
+     */
+    public record Copies(
+            long checkedEpoch,
+            long damagedChunks,
+            boolean rebalancing,
+            Queued moves,
+            Queued hints,
+            long capBytesPerSecond,
+            boolean paused,
+            Map<NodeId, Long> bytesPerSecondTo,
+            Map<NodeId, Long> bytesPerSecondFrom) {
+
+        private void write(WireWriter out) {
+            out.int64(checkedEpoch).int64(damagedChunks).bool(rebalancing);
+            moves.write(out);
+            hints.write(out);
+            out.int64(capBytesPerSecond).bool(paused);
+            for (Map<NodeId, Long> rates : List.of(bytesPerSecondTo, bytesPerSecondFrom)) {
+                out.list(
+                        List.copyOf(rates.entrySet()),
+                        (writer, rate) -> writer.node(rate.getKey()).int64(rate.getValue()));
+            }
+        }
+
+        private static Copies read(WireReader in) {
+            return new Copies(
+                    in.int64(),
+                    in.int64(),
+                    in.bool(),
+                    Queued.read(in),
+                    Queued.read(in),
+                    in.int64(),
+                    in.bool(),
+                    ImmutableMap.copyOf(in.list(rate -> Map.entry(rate.node(), rate.int64()))),
+                    ImmutableMap.copyOf(in.list(rate -> Map.entry(rate.node(), rate.int64()))));
+        }
+    }
+
+    /**
+     * Sums of queued copies.
+     *
+     * @param lackingChunks chunks with too few copies
+     * @param lastCopyChunks those of them that have one copy left
+     * @param doneBytes bytes that were delivered since the queue last had no copies
+     * @param leftBytes bytes to send at most
+     */
+    public record Queued(long lackingChunks, long lastCopyChunks, long doneBytes, long leftBytes) {
+        public static final Queued NONE = new Queued(0, 0, 0, 0);
+
+        public static Queued of(List<Backlog> backlog, long doneBytes) {
+            List<Backlog> urgent = backlog.stream()
+                    .filter(tasks -> tasks.priority() == Priority.ONE_COPY_LEFT)
+                    .toList();
+            return new Queued(
+                    Backlog.shortChunks(backlog), Backlog.shortChunks(urgent), doneBytes, Backlog.bytes(backlog));
+        }
+
+        Queued plus(Queued other) {
+            return new Queued(
+                    lackingChunks + other.lackingChunks,
+                    lastCopyChunks + other.lastCopyChunks,
+                    doneBytes + other.doneBytes,
+                    leftBytes + other.leftBytes);
+        }
+
+        private void write(WireWriter out) {
+            out.int64(lackingChunks).int64(lastCopyChunks).int64(doneBytes).int64(leftBytes);
+        }
+
+        private static Queued read(WireReader in) {
+            return new Queued(in.int64(), in.int64(), in.int64(), in.int64());
+        }
+    }
+
+    public ByteBuffer toBuffer() {
+        WireWriter out = new WireWriter().text(version).int64(startedAt.toEpochMilli());
+        copies.write(out.int64(diskBytes).int64(freeBytes).bool(diskFull));
+        return out.list(traffic, NodeReport::writeSample).toBuffer();
+    }
+
+    public static NodeReport read(WireReader in) {
+        return new NodeReport(
+                in.text(),
+                Instant.ofEpochMilli(in.int64()),
+                in.int64(),
+                in.int64(),
+                in.bool(),
+                Copies.read(in),
+                in.list(NodeReport::readSample));
+    }
+
+    private static void writeSample(WireWriter out, TrafficMeter.Sample sample) {
+        out.int64(sample.receivedPerSecond()).int64(sample.sentPerSecond()).int64(sample.slowestMicros());
+        out.int64(sample.bytesUsed()).int64(sample.chunks());
+    }
+
+    private static TrafficMeter.Sample readSample(WireReader in) {
+        return new TrafficMeter.Sample(in.int64(), in.int64(), in.int64(), in.int64(), in.int64());
+    }
+}

@@ -1,0 +1,151 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
+import io.keplerfs.cluster.register.RegisterAnswer.Found;
+import io.keplerfs.cluster.register.RegisterAnswer.Promised;
+import io.keplerfs.cluster.register.RegisterAnswer.Refused;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteHistory;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.VersionId;
+
+/**
+ * Answers the messages of Paxos for one register (CASPaxos). Each method is a function from a row to a row, without
+ * side effects. The answer may be sent only after the new row is durable. See docs/internals/protocol.md#a-write-in-two-rounds.
+ */
+public final class Acceptor {
+    private Acceptor() {}
+
+    /**
+     * The result of one request: the new row and the answer.
+     *
+     * @param changed whether the row differs from the one before
+     */
+    record Step(RegisterRow row, boolean changed, RegisterAnswer answer) {
+        static Step to(RegisterRow row, RegisterAnswer answer) {
+            return new Step(row, true, answer);
+        }
+
+        static Step none(RegisterRow row, RegisterAnswer answer) {
+            return new Step(row, false, answer);
+        }
+    }
+
+    /**
+     * Promises the ballot if it is above every ballot promised or accepted before. The promise tells the accepted value
+     * and whether this owner remembers the write.
+     */
+    static Step prepare(RegisterRow row, Ballot ballot, VersionId write) {
+        if (ballot.compareTo(highestBallot(row)) <= 0) {
+            return refuse(row);
+        }
+        WriteHistory history = WriteHistory.decode(row.memory());
+        return Step.to(
+                new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.listedBytes()),
+                new Promised(
+                        row.accepted(),
+                        !history.inherited(),
+                        row.value(),
+                        history.remembers(write),
+                        history.forgottenUpTo(),
+                        history.fence()));
+    }
+
+    /**
+     * Accepts the value unless a newer ballot is promised or accepted. The same accept again gives the same success, so
+     * an accept can be repeated, or handed over by anti-entropy, any number of times.
+     *
+     * <p>The proposer can ask for the promise of its next ballot in the same request. This has the effect of a prepare
+     * right after the accept, which would return this very value. A success says that both have happened.
+     *
+     * @param next ballot to promise once the value is accepted, zero for none
+     * @param encoded the bytes of the value, which are stored as they came
+     */
+    static Step accept(RegisterRow row, Ballot ballot, Ballot next, RegisterValue value, byte[] encoded) {
+        WriteHistory history = WriteHistory.decode(row.memory());
+        if (ballot.compareTo(row.promised()) >= 0 && ballot.compareTo(row.accepted()) > 0) {
+            byte[] voted = history.voted(value).encode();
+            return Step.to(
+                    new RegisterRow(row.key(), later(ballot, next), ballot, encoded, voted, value.listedBytes(encoded)),
+                    new Accepted());
+        }
+        boolean again = ballot.equals(row.accepted())
+                && !history.inherited()
+                && RegisterValue.decode(row.value()).id().equals(value.id());
+        if (!again) {
+            return refuse(row);
+        }
+        return next.compareTo(row.promised()) > 0
+                ? Step.to(
+                        new RegisterRow(row.key(), next, ballot, row.value(), row.memory(), row.listedBytes()),
+                        new Accepted())
+                : Step.none(row, new Accepted());
+    }
+
+    static Found query(RegisterRow row, boolean withValue) {
+        boolean voted = !WriteHistory.decode(row.memory()).inherited();
+        return new Found(row.accepted(), voted, withValue, withValue ? row.value() : Found.NO_VALUE);
+    }
+
+    /**
+     * Merges the row of an old owner into the row of a new owner when ownership moves.
+     *
+     * <ul>
+     *   <li>The new owner takes the newer accepted value <em>even below a ballot it has promised</em>, because a
+     *       majority may have accepted that value. It marks the value as inherited and does not vote for it. The
+     *       proposer of the promised ballot was told that the value is missing here, so it must not count towards a
+     *       majority now.
+     *   <li>The new owner takes over the promise. A single old owner may have accepted a write that was prepared there.
+     *       No lower ballot may win among the new owners while that write can still surface. So the new owner
+     *       also gives up its vote for a value that the old owner lacked when it promised.
+     *   <li>The new owner adds the writes that the old owner remembers.
+     * </ul>
+     *
+     * <p>See docs/internals/protocol.md#moving-registers.
+     *
+     * @return {@code row} itself if the old row adds nothing
+     */
+    public static RegisterRow merge(RegisterRow row, RegisterRow old) {
+        if (!row.key().equals(old.key())) {
+            throw new IllegalArgumentException("cannot merge " + old.key() + " into " + row.key());
+        }
+        boolean newer = old.accepted().compareTo(row.accepted()) > 0;
+        RegisterRow source = newer ? old : row;
+        Ballot promised = later(row.promised(), old.promised());
+        WriteHistory known = WriteHistory.decode(row.memory());
+        boolean inherited = newer
+                ? promised.compareTo(source.accepted()) > 0
+                : known.inherited() || promisedWithout(old, row.accepted());
+        WriteHistory history = known.merged(WriteHistory.decode(old.memory()), inherited);
+        if (!newer && promised.equals(row.promised()) && history.equals(known)) {
+            return row;
+        }
+        return new RegisterRow(
+                row.key(),
+                promised,
+                source.accepted(),
+                source.value(),
+                history.encode(),
+                RegisterValue.decode(source.value()).listedBytes(source.value()));
+    }
+
+    /** Whether the owner has promised a ballot above this one, and has not voted for this one. */
+    private static boolean promisedWithout(RegisterRow row, Ballot accepted) {
+        return row.promised().compareTo(accepted) > 0
+                && (!row.accepted().equals(accepted)
+                        || WriteHistory.decode(row.memory()).inherited());
+    }
+
+    private static Step refuse(RegisterRow row) {
+        return Step.none(row, new Refused(highestBallot(row), row.accepted()));
+    }
+
+    private static Ballot highestBallot(RegisterRow row) {
+        return later(row.promised(), row.accepted());
+    }
+
+    private static Ballot later(Ballot a, Ballot b) {
+        return a.compareTo(b) >= 0 ? a : b;
+    }
+}

@@ -1,0 +1,160 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.register.RegisterAnswer.Behind;
+import io.keplerfs.cluster.register.RegisterAnswer.Stale;
+import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
+import io.keplerfs.cluster.register.RegisterAnswer.Unfit;
+import io.keplerfs.cluster.register.RegisterRequest.Accept;
+import io.keplerfs.cluster.register.RegisterRequest.ListKeys;
+import io.keplerfs.cluster.register.RegisterRequest.Prepare;
+import io.keplerfs.cluster.register.RegisterRequest.Query;
+import io.keplerfs.cluster.register.RegisterRequest.StampedAfter;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers register requests of other nodes from this node's store. Every request is one transaction, which also checks
+ * the ownership stage. The answer is sent after the transaction is durable. Requests that arrive together share the
+ * group commit of the store. Thread-safe.
+ *
+ * @param listener is told of every write that this owner replaces by another
+ */
+public record AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate, ReplacedValueListener listener) {
+    /** Values up to this size are accepted on a full disk: tombstones, leases and manifests of small uploads. */
+    private static final int SMALL_BYTES = 512;
+
+    public AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate) {
+        this(rpc, store, gate, ReplacedValueListener.IGNORED);
+    }
+
+    /** Starts to answer. Call it once, before any message can arrive. */
+    public void start() {
+        for (MessageKind kind : List.of(
+                MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST, MessageKind.STAMPED)) {
+            rpc.answer(kind, (from, head, body) -> handle(from, kind, head));
+        }
+    }
+
+    private CompletableFuture<Message> handle(NodeId from, MessageKind kind, WireReader head) {
+        try {
+            RegisterRequest request = RegisterRequest.read(kind, head);
+            return answer(request).thenApply(answer -> {
+                if (answer instanceof Behind) {
+                    gate.peerIsAhead(from, request.stage());
+                }
+                return answer.encode();
+            });
+        } catch (MalformedMessageException malformed) {
+            return CompletableFuture.completedFuture(
+                    new Unfit("malformed " + kind + ": " + malformed.getMessage()).encode());
+        }
+    }
+
+    private CompletableFuture<RegisterAnswer> answer(RegisterRequest request) {
+        if (request instanceof Prepare prepare) {
+            return change(request, prepare.key(), row -> Acceptor.prepare(row, prepare.ballot(), prepare.write()));
+        } else if (request instanceof Accept accept) {
+            RegisterValue value = RegisterValue.decode(accept.value());
+            return change(request, accept.key(), row -> acceptIfRoom(row, accept, value));
+        } else if (request instanceof Query query) {
+            RegisterKey key = query.key();
+            return look(request, key.bucket(), tables -> Acceptor.query(tables.register(key), query.withValue()));
+        } else if (request instanceof StampedAfter asked) {
+            return look(
+                    request,
+                    asked.bucket(),
+                    tables -> new Stamped(tables.stampedAfter(asked.bucket(), asked.stamp(), ChangeBatch.SIZE)));
+        }
+        ListKeys page = (ListKeys) request;
+        return look(request, page.bucket(), snapshot -> LocalListing.page(snapshot, page));
+    }
+
+    /**
+     * Refuses a value that takes more space than a full disk has left for it. Small values are accepted even then,
+     * because deletes give space back and leases must go on. Coordinators refuse large values earlier.
+     */
+    private Acceptor.Step acceptIfRoom(RegisterRow row, Accept accept, RegisterValue value) {
+        int bytes = accept.value().length;
+        boolean grows = bytes > Math.max(SMALL_BYTES, row.value().length)
+                && !accept.key().bucket().equals(OwnerLookup.VIEW_BUCKET);
+        if (!grows || store.usage().hasRoomForCopy(bytes)) {
+            return Acceptor.accept(row, accept.ballot(), accept.next(), value, accept.value());
+        }
+        Store.Usage usage = store.usage();
+        String room = usage.freeBytes() + " bytes free, " + usage.reserveBytes() + " reserved for deletes";
+        return Acceptor.Step.none(row, new Unfit("disk full: " + room));
+    }
+
+    /** Refusals are written like promises, because what they report must be durable too. */
+    private CompletableFuture<RegisterAnswer> change(
+            RegisterRequest request, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
+        return store.write(transaction -> {
+            RegisterAnswer denial = denied(transaction, request, key.bucket());
+            if (denial != null) {
+                return denial;
+            }
+            if (isDecidedView(transaction, key)) {
+                return new Stale(gate.stage(transaction));
+            }
+            RegisterRow row = BallotFloor.register(transaction, key);
+            Acceptor.Step next = step.apply(row);
+            if (next.changed()) {
+                transaction.putRegister(next.row());
+                noteReplaced(transaction, row, next.row());
+            }
+            return next.answer();
+        });
+    }
+
+    /** Continues in {@code files.ReplacedVersionCleanup}, by way of the replication queue. */
+    private void noteReplaced(Store.Transaction transaction, RegisterRow row, RegisterRow next) {
+        if (row.value().length > 0 && !row.accepted().equals(next.accepted())) {
+            RegisterValue before = RegisterValue.decode(row.value());
+            RegisterValue after = RegisterValue.decode(next.value());
+            if (!before.id().equals(after.id())) {
+                listener.replaced(transaction, row.key(), before, after);
+            }
+        }
+    }
+
+    private CompletableFuture<RegisterAnswer> look(
+            RegisterRequest request, String bucket, Function<Store.Snapshot, RegisterAnswer> query) {
+        return store.read(snapshot -> {
+            RegisterAnswer denial = denied(snapshot, request, bucket);
+            return denial != null ? denial : query.apply(snapshot);
+        });
+    }
+
+    /**
+     * Votes on a view count in any stage. But a node without a view must not vote. It may give up the cluster that it waits for,
+     * and could join no other one with a vote in its store.
+     */
+    private @Nullable RegisterAnswer denied(Store.Snapshot snapshot, RegisterRequest request, String bucket) {
+        long own = gate.stage(snapshot);
+        boolean isVote = bucket.equals(OwnerLookup.VIEW_BUCKET);
+        if (isVote ? own > 0 : request.stage() == own) {
+            return null;
+        }
+        return request.stage() < own ? new Stale(own) : new Behind(own);
+    }
+
+    /**
+     * Whether the register decides a view before the present one. A node votes no more on such a view. It may have come
+     * from another cluster, and has then forgotten its votes there.
+     */
+    private boolean isDecidedView(Store.Snapshot snapshot, RegisterKey key) {
+        return key.bucket().equals(OwnerLookup.VIEW_BUCKET) && 2 * Long.parseLong(key.key()) <= gate.stage(snapshot);
+    }
+}

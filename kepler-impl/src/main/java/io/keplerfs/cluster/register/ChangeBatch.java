@@ -1,0 +1,125 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.StampedRegister;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The registers that a {@link ChangeScan} has found, and the cursor as it moves past them. Used by one thread at a time.
+ *
+ * <p>The owners have stamped the same write at slightly different times. The batch takes all stamps up to one limit from all
+ * owners, so that a write seldom falls into two batches.
+ */
+public final class ChangeBatch {
+    /** The registers of a batch, and of an owner's answer. Both have more if stamps are equal. */
+    static final int SIZE = 128;
+
+    private final UUID cluster;
+    private final ChangeCursor from;
+    private final long began;
+    private final List<Stamped> pages;
+    private final Map<RegisterKey, Ballot> changed = new LinkedHashMap<>();
+    private final Set<RegisterKey> passed = new HashSet<>();
+
+    /** For each owner, how many rows of its page the cursor has passed. */
+    private final int[] passedRows;
+
+    private final List<Long> positions;
+
+    /** The highest stamp of this batch. */
+    private long limit;
+
+    /**
+     * @param began the stamp of the time before the owners were asked
+     * @param pages the answers in the order of the cursor's positions
+     */
+    ChangeBatch(UUID cluster, ChangeCursor from, long began, List<Stamped> pages) {
+        this.cluster = cluster;
+        this.from = from;
+        this.began = began;
+        this.pages = pages;
+        this.passedRows = new int[pages.size()];
+        this.positions = new ArrayList<>(from.positions());
+        this.limit = pages.stream().mapToLong(Stamped::completeUpTo).min().orElseThrow();
+        List<StampedRegister> rows = new ArrayList<>();
+        pages.forEach(page -> rows.addAll(page.rows()));
+        rows.sort(Comparator.comparingLong(StampedRegister::stamp));
+        rows.forEach(this::add);
+    }
+
+    private void add(StampedRegister row) {
+        boolean isWithin = row.stamp() <= limit;
+        if (BallotFloor.isFloor(row.key())) {
+            passed.add(row.key());
+        } else if (isWithin || changed.containsKey(row.key())) {
+            changed.merge(row.key(), row.accepted(), (a, b) -> Collections.max(List.of(a, b)));
+        }
+        if (isWithin && changed.size() >= SIZE) {
+            limit = row.stamp();
+        }
+    }
+
+    /** The registers in the order of their stamps, each with the highest ballot that an owner has reported. */
+    public Map<RegisterKey, Ballot> changed() {
+        return changed;
+    }
+
+    /**
+     * Says why the subscriber cannot go on from its cursor.
+     *
+     * @param oldest the stamp from which the owners have kept all tombstones
+     */
+    public Optional<String> whyUnusable(long oldest) {
+        if (!from.cluster().equals(cluster)) {
+            return Optional.of("the cursor is of another cluster");
+        }
+        return from.complete() < oldest && missesTombstones()
+                ? Optional.of("the cursor is more than a week old, and the cluster has forgotten deletes since")
+                : Optional.empty();
+    }
+
+    /** Whether an owner has removed a tombstone that lies behind its position. */
+    private boolean missesTombstones() {
+        return pages.stream().flatMap(page -> page.rows().stream()).anyMatch(row -> BallotFloor.isFloor(row.key()));
+    }
+
+    /** Whether owners have stamps above this batch. */
+    public boolean hasMore() {
+        return limit < Long.MAX_VALUE;
+    }
+
+    /** Moves the cursor past one of the {@link #changed} registers, whose value was read after the scan. */
+    public void pass(RegisterKey key) {
+        passed.add(key);
+    }
+
+    /** The cursor behind all that was passed. */
+    public ChangeCursor cursor() {
+        for (int owner = 0; owner < pages.size(); owner++) {
+            advance(owner, pages.get(owner).rows());
+        }
+        long complete = passed.containsAll(changed.keySet()) ? Math.min(began, limit) : 0;
+        return new ChangeCursor(from.cluster(), from.stage(), Math.max(from.complete(), complete), positions);
+    }
+
+    private void advance(int owner, List<StampedRegister> rows) {
+        while (passedRows[owner] < rows.size()
+                && passed.contains(rows.get(passedRows[owner]).key())) {
+            long stamp = rows.get(passedRows[owner]++).stamp();
+            if (passedRows[owner] == rows.size() || rows.get(passedRows[owner]).stamp() > stamp) {
+                positions.set(owner, stamp);
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.keplerfs.cluster.register;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Comparators;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.RegisterAnswer.Found;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.WriteHistory;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces damaged rows of registers in this node's store. Confined to the loop.
+ *
+ * <p>If only the value is damaged, the copy of any other owner that fits the row's checksum restores it. That needs no majority.
+ *
+ * <p>Otherwise this owner may have accepted a value that only one other owner has, so it must not simply forget the row. As long as the
+ * row is damaged, this owner answers no request for the register. First a majority, which can only be other owners, accepts the
+ * current value again, above every ballot of the damaged row. After that no majority needs what this owner forgets. Then a row
+ * without a value takes the place of the damaged one. It keeps the promise, and says that any earlier write may have happened.
+ * Another round brings the value back.
+ *
+ * <p>See docs/internals/protocol.md#damaged-registers.
+ */
+public record DamagedRegisters(Loop loop, Store store, Registers registers) {
+    private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
+    /** The search reads the whole table. It finds nothing new while too few other owners answer. */
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Logger log = LoggerFactory.getLogger(DamagedRegisters.class);
+
+    /** Starts to look for them. Call once, on the loop. */
+    public void start() {
+        check(CHECK_EVERY);
+    }
+
+    /** The pause grows from failure to failure. It begins short, because a node that has just started reaches no other owner. */
+    private void check(Duration afterFailure) {
+        loop.when(replaceAll(), (all, failure) -> {
+            if (Boolean.TRUE.equals(all)) {
+                loop.schedule(CHECK_EVERY, this::start);
+            } else {
+                loop.schedule(afterFailure, () -> check(Comparators.min(afterFailure.multipliedBy(2), LONGEST_PAUSE)));
+            }
+        });
+    }
+
+    /** Completes with whether none is left. */
+    public CompletableFuture<Boolean> replaceAll() {
+        return store.damagedRegisters().thenCompose(this::repairEach);
+    }
+
+    private CompletableFuture<Boolean> repairEach(List<RegisterRow> replacements) {
+        AtomicBoolean all = new AtomicBoolean(true);
+        return loop.forEach(replacements, row -> repair(row).thenAccept(repaired -> all.compareAndSet(true, repaired)))
+                .thenApply(done -> all.get());
+    }
+
+    private CompletableFuture<Boolean> repair(RegisterRow replacement) {
+        return registers
+                .tryOtherCopies(replacement.key(), TIMEOUT, copy -> restore(replacement.key(), copy))
+                .thenCompose(restored -> restored ? completedFuture(true) : replace(replacement));
+    }
+
+    private CompletableFuture<Boolean> restore(RegisterKey key, Found copy) {
+        return store.restoreDamaged(key, copy.accepted(), copy.value()).thenApply(restored -> {
+            if (restored) {
+                log.warn("restored the damaged row of register {} from another owner; check the disk", key);
+            }
+            return restored;
+        });
+    }
+
+    private CompletableFuture<Boolean> replace(RegisterRow found) {
+        byte[] memory = WriteHistory.lost(found.promised().time()).encode();
+        RegisterRow row = new RegisterRow(found.key(), found.promised(), found.accepted(), found.value(), memory);
+        return writeAgain(row)
+                .thenCompose(written -> written ? store.replaceDamaged(row) : completedFuture(false))
+                .thenApply(replaced -> {
+                    if (replaced) {
+                        log.warn("replaced the damaged row of register {}; check the disk", row.key());
+                        // This time the round includes this owner, which gets the value.
+                        writeAgain(row);
+                    } else {
+                        log.error(
+                                "the row of register {} is damaged, and too few other owners answer to replace it",
+                                row.key());
+                    }
+                    return replaced;
+                });
+    }
+
+    /**
+     * Has a majority accept the current value under a new ballot. Completes with whether it did. The floor of a shard has no value,
+     * and its promise is all that this owner knows.
+     */
+    private CompletableFuture<Boolean> writeAgain(RegisterRow row) {
+        if (BallotFloor.isFloor(row.key())) {
+            return completedFuture(true);
+        }
+        return registers.writeAgain(row.key(), BallotWindow.from(row.promised().time()), TIMEOUT);
+    }
+}

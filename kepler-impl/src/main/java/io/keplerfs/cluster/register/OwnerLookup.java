@@ -1,0 +1,32 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.spi.DigestCell;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+
+/**
+ * Looks up which nodes own a register. The {@code view} package implements it. All methods run on the loop and return
+ * at once.
+ */
+public interface OwnerLookup {
+    /**
+     * The bucket of the registers that decide views. Each of them has fixed owners, so owners do not check the stage of
+     * requests for it.
+     */
+    String VIEW_BUCKET = DigestCell.UNPLACED_BUCKET;
+
+    /**
+     * Returns the owners of the register that this node knows of now. They depend on the bucket and the shard, not on
+     * the key.
+     */
+    OwnerSets ownersOf(RegisterKey key);
+
+    /** Is told that the peer has entered a later stage than this node. This node should ask the peer for its view. */
+    void peerIsAhead(NodeId peer, long stage);
+
+    /**
+     * Is told that the peer is still in this earlier stage. This node should send the peer its view. It is called for
+     * every refusal, so repeated calls must be cheap.
+     */
+    void peerIsBehind(NodeId peer, long stage);
+}

@@ -1,0 +1,202 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.StampedRegister;
+import java.util.List;
+
+/**
+ * An owner's answer to a {@link RegisterRequest}. The first byte tells the type.
+ *
+ * <pre>
+ * 1 promised   ballot accepted, bool voted, bytes value, bool knows the write, long forgotten up to, long fence
+ * 2 accepted
+ * 3 refused    ballot promised or accepted instead, ballot accepted
+ * 4 stale      long stage of the owner, above the request's
+ * 5 behind     long stage of the owner, below the request's
+ * 6 unfit      text reason
+ * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
+ * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
+ * 9 stamped    list of (register, ballot accepted, long stamp)
+ * </pre>
+ */
+sealed interface RegisterAnswer {
+    void write(WireWriter out);
+
+    default Message encode() {
+        WireWriter out = new WireWriter();
+        write(out);
+        return out.toMessage();
+    }
+
+    static RegisterAnswer read(WireReader in) {
+        int code = in.u8();
+        RegisterAnswer answer = switch (code) {
+            case 1 -> new Promised(in.ballot(), in.bool(), in.bytes(), in.bool(), in.int64(), in.int64());
+            case 2 -> new Accepted();
+            case 3 -> new Refused(in.ballot(), in.ballot());
+            case 4 -> new Stale(in.int64());
+            case 5 -> new Behind(in.int64());
+            case 6 -> new Unfit(in.text());
+            case 7 -> new Found(in.ballot(), in.bool(), in.bool(), in.bytes());
+            case 8 -> new Rows(in.bool(), in.list(Row::read));
+            case 9 -> new Stamped(in.list(row -> new StampedRegister(row.register(), row.ballot(), row.int64())));
+            default -> throw new MalformedMessageException("no register answer has the code " + code);
+        };
+        in.end();
+        return answer;
+    }
+
+    /** A refusal. The request changed nothing at this owner. */
+    sealed interface Denial extends RegisterAnswer {
+        /** The reason, for the text of an error. */
+        String why();
+    }
+
+    /**
+     * The owner has promised the ballot and accepts nothing below it any more.
+     *
+     * @param voted whether the accepted value counts towards a majority here, see {@link io.keplerfs.cluster.register.value.WriteHistory#inherited}
+     * @param knowsWrite whether this owner remembers the write named in the request
+     * @param forgottenUpTo this owner may have forgotten writes up to this time
+     * @param fence see {@link io.keplerfs.cluster.register.value.WriteHistory#fence}
+     */
+    record Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence)
+            implements RegisterAnswer {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(1)
+                    .ballot(accepted)
+                    .bool(voted)
+                    .bytes(value)
+                    .bool(knowsWrite)
+                    .int64(forgottenUpTo)
+                    .int64(fence);
+        }
+    }
+
+    /** The owner has the value on its disk. */
+    record Accepted() implements RegisterAnswer {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(2);
+        }
+    }
+
+    /**
+     * The owner has promised or accepted a newer ballot.
+     *
+     * @param newer the highest ballot that it has promised or accepted
+     * @param accepted the ballot that it has accepted, perhaps the one in the request
+     */
+    record Refused(Ballot newer, Ballot accepted) implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(3).ballot(newer).ballot(accepted);
+        }
+
+        @Override
+        public String why() {
+            return "has promised or accepted the newer ballot " + newer;
+        }
+    }
+
+    /** The proposer uses an ownership stage that this owner has left. */
+    record Stale(long stage) implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(4).int64(stage);
+        }
+
+        @Override
+        public String why() {
+            return "is already in ownership stage " + stage;
+        }
+    }
+
+    /** The proposer uses an ownership stage that this owner has not entered yet. */
+    record Behind(long stage) implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(5).int64(stage);
+        }
+
+        @Override
+        public String why() {
+            return "is still in ownership stage " + stage;
+        }
+    }
+
+    /** The owner cannot serve the request: it is malformed, its ballot is too far ahead, or the disk is full. */
+    record Unfit(String why) implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(6).text(why);
+        }
+    }
+
+    /**
+     * The accepted ballot, and the value if the request asked for it.
+     *
+     * @param voted as in {@link Promised}
+     */
+    record Found(Ballot accepted, boolean voted, boolean withValue, byte[] value) implements RegisterAnswer {
+        static final byte[] NO_VALUE = new byte[0];
+
+        @Override
+        public void write(WireWriter out) {
+            out.u8(7).ballot(accepted).bool(voted).bool(withValue).bytes(value);
+        }
+    }
+
+    /**
+     * A page of keys in byte order.
+     *
+     * @param more whether there are more keys above the last row
+     */
+    record Rows(boolean more, List<Row> rows) implements RegisterAnswer {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(8).bool(more).list(rows, (writer, row) -> row.write(writer));
+        }
+    }
+
+    /** Registers in the order of their stamps. */
+    record Stamped(List<StampedRegister> rows) implements RegisterAnswer {
+        static final Stamped NONE = new Stamped(List.of());
+
+        /** The owner has no other register up to this stamp. */
+        long completeUpTo() {
+            return rows.size() < ChangeBatch.SIZE
+                    ? Long.MAX_VALUE
+                    : rows.get(rows.size() - 1).stamp();
+        }
+
+        @Override
+        public void write(WireWriter out) {
+            out.u8(9)
+                    .list(
+                            rows,
+                            (to, row) -> to.register(row.key())
+                                    .ballot(row.accepted())
+                                    .int64(row.stamp()));
+        }
+    }
+
+    /** One register of a page. For a folder, only the key is told. The ballot is zero and the value is empty. */
+    record Row(int shard, String key, Ballot accepted, byte[] value) {
+        /** Upper bound of the bytes that a row takes beside its key and value. */
+        static final int OVERHEAD_BYTES = 40;
+
+        static Row read(WireReader in) {
+            return new Row(in.uint(), in.text(), in.ballot(), in.bytes());
+        }
+
+        void write(WireWriter out) {
+            out.uint(shard).text(key).ballot(accepted).bytes(value);
+        }
+    }
+}

@@ -1,0 +1,221 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.RegisterAnswer.Found;
+import io.keplerfs.cluster.register.RegisterRequest.Query;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one register so that the result is linearizable. The nearest owner sends the value, the others send only their
+ * ballots. If a majority has the newest ballot, the read ends after one round trip. Otherwise the read first writes the
+ * newest value back to a majority, because a reader must not show a value that may vanish. Confined to the loop. See
+ * docs/internals/protocol.md#reads.
+ */
+final class RegisterRead {
+    /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. */
+    private static final Duration HEDGE_AFTER = Duration.ofMillis(25);
+
+    private final AcceptorClient acceptors;
+    private final FastestOwners fastest;
+    private final RegisterKey key;
+    private final long deadline;
+    private final RegisterWrite finisher;
+    private final CompletableFuture<ReadResult> result = new CompletableFuture<>();
+    private int attempts;
+
+    /** @param finisher a write that keeps the current value. The read has its key and deadline */
+    RegisterRead(AcceptorClient acceptors, FastestOwners fastest, RegisterWrite finisher) {
+        this.acceptors = acceptors;
+        this.fastest = fastest;
+        this.key = finisher.task().key();
+        this.deadline = finisher.task().deadline();
+        this.finisher = finisher;
+    }
+
+    CompletableFuture<ReadResult> start() {
+        attempt();
+        return result;
+    }
+
+    private void attempt() {
+        OwnerSets ownerSets = acceptors.ownersOf(key);
+        String unavailable = acceptors.whyUnavailable(ownerSets, false);
+        if (unavailable == null) {
+            new Queries(ownerSets).start();
+        } else if (ownerSets.equals(OwnerSets.UNKNOWN)) {
+            retryLater(unavailable);
+        } else {
+            fail(unavailable);
+        }
+    }
+
+    /** One round of queries: first to the fastest majority, then to the other owners if that decides nothing. */
+    private final class Queries {
+        private final OwnerSets ownerSets;
+        private final Round round;
+        private final Set<NodeId> unasked;
+        private Loop.Timer hedge = () -> {};
+
+        Queries(OwnerSets ownerSets) {
+            this.ownerSets = ownerSets;
+            this.round = new Round(acceptors::nameOf, ownerSets, Found.class, RegisterRead::isDecided, this::ended);
+            this.unasked = ownerSets.owners();
+        }
+
+        void start() {
+            Collection<NodeId> first = fastest.of(ownerSets, acceptors.loop().nanoTime());
+            NodeId nearest = nearest(first);
+            for (NodeId owner : first) {
+                ask(owner, owner.equals(nearest));
+            }
+            if (!unasked.isEmpty()) {
+                hedge = acceptors.loop().schedule(HEDGE_AFTER, this::askOthers);
+            }
+        }
+
+        private void ask(NodeId owner, boolean withValue) {
+            unasked.remove(owner);
+            acceptors.ask(owner, new Query(ownerSets.stage(), key, withValue).encode(), deadline, (answer, failure) -> {
+                round.add(owner, answer, failure);
+                if (!round.isOver() && round.waiting().size() == unasked.size()) {
+                    askOthers();
+                }
+            });
+        }
+
+        private void ended(Round over) {
+            hedge.cancel();
+            if (unasked.isEmpty() && over.won()) {
+                fastest.remember(ownerSets, over.acked());
+            }
+            decided(over);
+        }
+
+        private void askOthers() {
+            List.copyOf(unasked).forEach(owner -> ask(owner, false));
+        }
+    }
+
+    private NodeId nearest(Collection<NodeId> asked) {
+        if (asked.contains(acceptors.self())) {
+            return acceptors.self();
+        }
+        List<NodeId> owners = asked.stream().filter(acceptors::reachable).toList();
+        return owners.isEmpty()
+                ? asked.iterator().next()
+                : owners.get(acceptors.loop().random().nextInt(owners.size()));
+    }
+
+    /** Whether a majority agrees, or can no longer agree. */
+    private static boolean isDecided(Round round) {
+        if (!round.won()) {
+            return false;
+        }
+        Map<NodeId, Found> found = round.answers(Found.class);
+        Ballot newest = newest(found);
+        return isAgreed(round, newest)
+                || !round.ownerSets()
+                        .isMajority(owner -> round.waiting().contains(owner) || votesFor(found.get(owner), newest));
+    }
+
+    private void decided(Round round) {
+        Map<NodeId, Found> found = round.answers(Found.class);
+        Ballot newest = newest(found);
+        if (!round.won()) {
+            retryLater(round.toString());
+        } else if (!isAgreed(round, newest)) {
+            finish();
+        } else {
+            take(found, newest);
+        }
+    }
+
+    private void take(Map<NodeId, Found> found, Ballot newest) {
+        List<NodeId> holders = new ArrayList<>();
+        List<NodeId> behind = new ArrayList<>();
+        found.forEach((owner, answer) -> (answer.accepted().equals(newest) ? holders : behind).add(owner));
+        for (NodeId holder : holders) {
+            Found answer = found.get(holder);
+            if (answer != null && answer.withValue()) {
+                complete(answer, behind);
+                return;
+            }
+        }
+        fetch(holders.get(0), newest, behind);
+    }
+
+    /** Asks again for the value, because the owner that was asked for it has not answered or has an older one. */
+    private void fetch(NodeId holder, Ballot ballot, List<NodeId> behind) {
+        Message query = new Query(acceptors.ownersOf(key).stage(), key, true).encode();
+        acceptors.ask(holder, query, deadline, (answer, failure) -> {
+            if (answer instanceof Found found
+                    && found.withValue()
+                    && found.accepted().equals(ballot)) {
+                complete(found, behind);
+            } else if (answer instanceof Found) {
+                finish();
+            } else {
+                retryLater("owner " + holder + " agreed, but did not send the value: "
+                        + (answer == null ? failure : answer));
+            }
+        });
+    }
+
+    private void finish() {
+        finisher.start()
+                .thenCompose(ChangeResult::requireDone)
+                .thenApply(done -> result.complete(new ReadResult(done.value(), done.ballot(), done.unacked())))
+                .exceptionally(result::completeExceptionally);
+    }
+
+    private void complete(Found answer, List<NodeId> behind) {
+        try {
+            result.complete(new ReadResult(RegisterValue.decode(answer.value()), answer.accepted(), behind));
+        } catch (RuntimeException malformed) {
+            result.completeExceptionally(malformed);
+        }
+    }
+
+    private void retryLater(String problem) {
+        if (!acceptors.pause(attempts++, deadline, this::attempt)) {
+            fail(problem);
+        }
+    }
+
+    private void fail(String problem) {
+        result.completeExceptionally(
+                new UnavailableException("read of " + key.bucket() + "/" + key.key() + ": " + problem));
+    }
+
+    private static Ballot newest(Map<NodeId, Found> found) {
+        Ballot newest = Ballot.ZERO;
+        for (Found answer : found.values()) {
+            newest = answer.accepted().compareTo(newest) > 0 ? answer.accepted() : newest;
+        }
+        return newest;
+    }
+
+    private static boolean isAgreed(Round round, Ballot newest) {
+        Map<NodeId, Found> found = round.answers(Found.class);
+        return round.ownerSets().isMajority(owner -> votesFor(found.get(owner), newest));
+    }
+
+    private static boolean votesFor(@Nullable Found found, Ballot ballot) {
+        return found != null && found.accepted().equals(ballot) && found.voted();
+    }
+}

@@ -1,0 +1,150 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+
+/**
+ * A request of a proposer to an owner of a register.
+ *
+ * <pre>
+ * kind        u8, {@link MessageKind}
+ * stage       long, ownership stage of the proposer, ignored for registers that decide views
+ * PREPARE     register key, ballot, uuid write
+ * ACCEPT      register key, ballot, bytes value, ballot next
+ * QUERY       register key, bool with value
+ * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
+ *             list of text key
+ * STAMPED     text bucket, long stamp
+ * </pre>
+ */
+sealed interface RegisterRequest {
+    long stage();
+
+    WireWriter fields();
+
+    default WireWriter begin(MessageKind kind) {
+        return kind.request().int64(stage());
+    }
+
+    default Message encode() {
+        return fields().toMessage();
+    }
+
+    /** Reads the part after the kind byte. */
+    static RegisterRequest read(MessageKind kind, WireReader in) {
+        long stage = in.int64();
+        RegisterRequest request = switch (kind) {
+            case PREPARE -> new Prepare(stage, in.register(), in.ballot(), in.version());
+            case ACCEPT -> new Accept(stage, in.register(), in.ballot(), in.bytes(), in.ballot());
+            case QUERY -> new Query(stage, in.register(), in.bool());
+            case LIST ->
+                new ListKeys(
+                        stage,
+                        in.text(),
+                        in.list(WireReader::uint),
+                        new Fold(in.text(), in.text()),
+                        in.text(),
+                        in.uint(),
+                        in.bool(),
+                        in.list(WireReader::text));
+            case STAMPED -> new StampedAfter(stage, in.text(), in.int64());
+            default -> throw new IllegalArgumentException("no register request: " + kind);
+        };
+        in.end();
+        return request;
+    }
+
+    /** Asks for the promise of the ballot, the accepted value, and whether the owner remembers the write. */
+    record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write) implements RegisterRequest {
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.PREPARE).register(key).ballot(ballot).version(write);
+        }
+    }
+
+    /**
+     * Asks the owner to accept the value.
+     *
+     * @param value {@link io.keplerfs.cluster.register.value.RegisterValue#encode}
+     * @param next ballot to promise at the same time, above {@code ballot}. Zero for none
+     */
+    record Accept(long stage, RegisterKey key, Ballot ballot, byte[] value, Ballot next) implements RegisterRequest {
+        public Accept {
+            if (!next.isZero() && next.compareTo(ballot) <= 0) {
+                throw new MalformedMessageException(
+                        "an accept of ballot " + ballot + " asks for the promise of " + next);
+            }
+        }
+
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.ACCEPT)
+                    .register(key)
+                    .ballot(ballot)
+                    .bytes(value)
+                    .ballot(next);
+        }
+    }
+
+    /** Asks which value the owner has accepted. */
+    record Query(long stage, RegisterKey key, boolean withValue) implements RegisterRequest {
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.QUERY).register(key).bool(withValue);
+        }
+    }
+
+    /** Asks for the next registers of a bucket above this stamp, for a change feed. */
+    record StampedAfter(long stage, String bucket, long stamp) implements RegisterRequest {
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.STAMPED).text(bucket).int64(stamp);
+        }
+    }
+
+    /**
+     * Asks for a page of the live registers of some shards in the order of their keys, or for certain keys, tombstones included.
+     *
+     * @param after only keys above this one, empty from the start
+     * @param fold only the first key of a folder is told, without its value
+     * @param limit most rows of the page
+     * @param keys if not empty, asks for these keys only. Each belongs to the shard at the same index
+     */
+    record ListKeys(
+            long stage,
+            String bucket,
+            List<Integer> shards,
+            Fold fold,
+            String after,
+            int limit,
+            boolean withPayload,
+            List<String> keys)
+            implements RegisterRequest {
+        public ListKeys {
+            if (!keys.isEmpty() && keys.size() != shards.size()) {
+                throw new MalformedMessageException(keys.size() + " keys of " + shards.size() + " shards");
+            }
+        }
+
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.LIST)
+                    .text(bucket)
+                    .list(shards, WireWriter::uint)
+                    .text(fold.prefix())
+                    .text(fold.delimiter())
+                    .text(after)
+                    .uint(limit)
+                    .bool(withPayload)
+                    .list(keys, WireWriter::text);
+        }
+    }
+}

@@ -1,0 +1,469 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
+import io.keplerfs.cluster.register.RegisterAnswer.Promised;
+import io.keplerfs.cluster.register.RegisterRequest.Accept;
+import io.keplerfs.cluster.register.RegisterRequest.Prepare;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs one change of one register, from the first message to the result (CASPaxos). See
+ * docs/internals/protocol.md#a-write-in-two-rounds.
+ *
+ * <p>An attempt is a prepare round and an accept round under one new ballot and with the owners of one stage, because a
+ * promise of one stage says nothing about the owners of another. The first attempt can skip the prepare round if the
+ * write is unconditional, or if a majority promised its ballot together with this node's last change of the key
+ * ({@link PromiseCache}). After a failed attempt the write pauses and tries again, until the deadline.
+ *
+ * <p>The field {@link #sent} outlives an attempt. While an owner may have accepted the write, every attempt first asks
+ * whether the write has happened already, see {@link #onPromises}. Only an accept round with a majority ends that doubt,
+ * because an owner outside the majority of a prepare round may know more.
+ */
+final class RegisterWrite {
+    private static final long NEVER = Long.MAX_VALUE;
+    /** How far the time in an id can be ahead, because the clock of its maker was wrong. */
+    private static final Duration MOST_AHEAD = Duration.ofDays(1);
+
+    /** The pause of a write in doubt doubles after so many attempts. Its owners may be failing for good. */
+    private static final int QUICK_ATTEMPTS = 32;
+
+    /**
+     * The change to perform.
+     *
+     * @param mayHaveBeenSent whether this or another node may have tried the same write before
+     * @param requireAll whether every owner must accept it, not only a majority
+     * @param goesOnInDoubt whether to apply the change if the owners cannot tell whether the write has happened. The result is
+     *     indeterminate otherwise
+     * @param window ballots that may be used
+     * @param deadline on the nanosecond clock of the loop
+     */
+    record Task(
+            RegisterKey key,
+            VersionId write,
+            boolean mayHaveBeenSent,
+            ChangeFunction change,
+            boolean requireAll,
+            boolean goesOnInDoubt,
+            BallotWindow window,
+            long deadline) {}
+
+    private final AcceptorClient acceptors;
+    private final HybridClock clock;
+    private final PromiseCache promiseCache;
+    private final Task task;
+    /** The cluster in which the write was sent last, null before. */
+    private @Nullable UUID sentIn;
+
+    private final CompletableFuture<ChangeResult> result = new CompletableFuture<>();
+    /** The accept rounds that have sent this write, with their ballots. */
+    private final Map<Round, Ballot> sent = new LinkedHashMap<>();
+
+    /** Whether this or another node may have tried the same write before. */
+    private boolean repeated;
+
+    private boolean chosen;
+    private int attempts;
+    private Fate fate = Fate.PERHAPS;
+
+    RegisterWrite(AcceptorClient acceptors, HybridClock clock, PromiseCache promiseCache, Task task) {
+        this.acceptors = acceptors;
+        this.clock = clock;
+        this.promiseCache = promiseCache;
+        this.task = task;
+        this.repeated = task.mayHaveBeenSent();
+    }
+
+    /**
+     * The time at which the id of the write was made. 0 if the id does not tell, or tells a time that cannot be right. See
+     * {@link RegisterValue.PastWrite#latestTime}.
+     */
+    private long timeOfId() {
+        long millis = task.write().notBeforeMillis().orElse(0);
+        boolean possible = millis <= acceptors.loop().time().millis() + MOST_AHEAD.toMillis();
+        return possible ? HybridClock.stamp(millis) : 0;
+    }
+
+    /** Starts the write. The future completes on the loop. */
+    CompletableFuture<ChangeResult> start() {
+        failOnException(this::attempt);
+        return result;
+    }
+
+    Task task() {
+        return task;
+    }
+
+    /** What the last prepare round found out about the write. Final when the result is Done. */
+    Fate fate() {
+        return fate;
+    }
+
+    private void attempt() {
+        OwnerSets ownerSets = acceptors.ownersOf(task.key());
+        boolean moved = sentIn != null && !ownerSets.sets().isEmpty() && !sentIn.equals(ownerSets.cluster());
+        if (moved && mayHaveBeenAccepted()) {
+            // An owner of the old cluster may still bring the write to the new one.
+            fail("this node has moved to another cluster meanwhile");
+            return;
+        }
+        String unavailable = acceptors.whyUnavailable(ownerSets, task.requireAll());
+        if (unavailable != null) {
+            if (mayHaveBeenAccepted() || ownerSets.equals(OwnerSets.UNKNOWN)) {
+                retryLater(unavailable);
+            } else {
+                fail(unavailable);
+            }
+            return;
+        }
+        boolean firstAttempt = attempts == 0 && !mayHaveBeenAccepted();
+        if (firstAttempt && task.change().needsCurrent() && acceptOnCachedPromise(ownerSets)) {
+            return;
+        }
+        Optional<Ballot> ballot = clock.next();
+        if (ballot.isEmpty() && clock.isFailing() && !mayHaveBeenAccepted()) {
+            fail("this node cannot write to its disk");
+        } else if (ballot.isEmpty()) {
+            retryLater("the clock of this node waits for its store");
+        } else if (!task.window().contains(ballot.get())) {
+            fail(task.window().describe(ballot.get()));
+        } else if (firstAttempt && !task.change().needsCurrent() && isNew(ballot.get())) {
+            acceptWithoutPrepare(ownerSets, ballot.get());
+        } else {
+            prepare(ownerSets, ballot.get());
+        }
+    }
+
+    /**
+     * Whether nobody can have repeated the write before this ballot. A request can arrive late, after its client has repeated it
+     * through another node. The ballots of all later writes are higher than this one.
+     */
+    private boolean isNew(Ballot ballot) {
+        return Math.abs(ballot.time() - timeOfId()) <= HybridClock.stamp(Registers.NEW.toMillis());
+    }
+
+    /**
+     * Sends the accept without a prepare, in one round trip. An owner that knows anything newer refuses, so this write
+     * cannot hide a newer one.
+     */
+    private void acceptWithoutPrepare(OwnerSets ownerSets, Ballot ballot) {
+        if (task.change().apply(RegisterValue.NONE) instanceof ChangeFunction.Write write) {
+            RegisterValue value = RegisterValue.first(task.write(), ballot.time(), write);
+            send(ownerSets, ballot, value, lost -> retryNow(lost.toString()));
+        } else {
+            prepare(ownerSets, ballot);
+        }
+    }
+
+    /**
+     * Sends the accept under a ballot that a majority has promised already, in one round trip. The cached value may
+     * have been replaced since, which only the accept finds out. So this method reports nothing but an accepted write
+     * to the caller.
+     *
+     * @return whether an accept was sent
+     */
+    private boolean acceptOnCachedPromise(OwnerSets ownerSets) {
+        Optional<PromiseCache.Promise> promise =
+                promiseCache.take(task.key(), ownerSets, acceptors.loop().nanoTime());
+        if (promise.isEmpty() || !task.window().contains(promise.get().ballot())) {
+            return false;
+        }
+        RegisterValue current = promise.get().value();
+        if (!(task.change().apply(current) instanceof ChangeFunction.Write write)) {
+            return false;
+        }
+        Ballot ballot = promise.get().ballot();
+        send(ownerSets, ballot, successor(current, ballot, write), lost -> retryNow(lost.toString()));
+        return true;
+    }
+
+    private void prepare(OwnerSets ownerSets, Ballot ballot) {
+        Round round = newRound(ownerSets, Promised.class, this::isEnough, decided -> {
+            if (decided.won()) {
+                onPromises(decided, ballot);
+            } else {
+                retryLater(decided);
+            }
+        });
+        acceptors.askAll(new Prepare(ownerSets.stage(), task.key(), ballot, task.write()), task.deadline(), round);
+    }
+
+    private Round newRound(
+            OwnerSets owners, Class<? extends RegisterAnswer> expected, Predicate<Round> enough, Consumer<Round> next) {
+        return new Round(acceptors::nameOf, owners, expected, enough, decided -> {
+            clock.observe(decided.highestRefusedTime());
+            failOnException(() -> next.accept(decided));
+        });
+    }
+
+    /** A majority is enough, unless the other owners can still tell whether this write has happened. */
+    private boolean isEnough(Round round) {
+        return round.won()
+                && (round.isComplete() || !mayHaveBeenAccepted() || fate(currentOf(round), round) != Fate.PERHAPS);
+    }
+
+    /**
+     * Applies the at-most-once rules: (a) this write is current, (b) it is an ancestor of the current value, (c) a
+     * majority of the owners may remember it, (d) it never happened. See docs/internals/protocol.md#at-most-once.
+     */
+    private void onPromises(Round round, Ballot ballot) {
+        if (!mayHaveBeenAccepted() && isRemembered(round)) {
+            repeated = true;
+            retryNow("a repetition of this write has arrived before it");
+            return;
+        }
+        RegisterValue current = currentOf(round);
+        fate = fate(current, round);
+        boolean retried = mayHaveBeenAccepted();
+        boolean happened = chosen || fate == Fate.CURRENT || fate == Fate.SUPERSEDED;
+        if (retried && happened) {
+            finish(round, ballot, current, fate != Fate.CURRENT);
+        } else if (retried && fate == Fate.PERHAPS && !task.goesOnInDoubt()) {
+            result.complete(new ChangeResult.Indeterminate(
+                    describe() + ": an earlier attempt may have been accepted and overwritten since: " + round));
+        } else {
+            decide(round, ballot, current);
+        }
+    }
+
+    private static boolean isRemembered(Round round) {
+        return round.answers(Promised.class).values().stream().anyMatch(Promised::knowsWrite);
+    }
+
+    private static RegisterValue currentOf(Round round) {
+        Ballot newest = Ballot.ZERO;
+        RegisterValue current = RegisterValue.NONE;
+        long fence = 0;
+        for (Promised promise : round.answers(Promised.class).values()) {
+            fence = Math.max(fence, promise.fence());
+            if (promise.accepted().compareTo(newest) > 0) {
+                newest = promise.accepted();
+                current = RegisterValue.decode(promise.value());
+            }
+        }
+        return current.fenced(fence);
+    }
+
+    private Fate fate(RegisterValue current, Round round) {
+        if (current.id().equals(task.write())) {
+            return Fate.CURRENT;
+        } else if (current.descendsFrom(task.write())) {
+            return Fate.SUPERSEDED;
+        } else if (current.namesAllSince(lowestBallotTime())) {
+            return Fate.NEVER;
+        }
+        // A write that has happened was accepted by a majority, itself or in the ancestors of a later value.
+        Map<NodeId, Promised> promises = round.answers(Promised.class);
+        boolean possible = round.ownerSets().isMajorityOfAny(owner -> {
+            Promised promise = promises.get(owner);
+            return promise == null || promise.knowsWrite() || isForgotten(promise.forgottenUpTo());
+        });
+        return possible || isForgotten(current.forgottenUpTo()) ? Fate.PERHAPS : Fate.NEVER;
+    }
+
+    /**
+     * Whether this write can be among those that were forgotten. Their {@link RegisterValue.PastWrite#latestTime} is not below
+     * the first ballot they were sent with, nor below the time in their ids.
+     */
+    private boolean isForgotten(long forgottenUpTo) {
+        return forgottenUpTo > 0 && forgottenUpTo >= firstSent();
+    }
+
+    private static boolean isAgreed(Round round) {
+        Map<NodeId, Promised> promises = round.answers(Promised.class);
+        Ballot newest = newestOf(round);
+        return round.ownerSets().isMajority(owner -> {
+            Promised promise = promises.get(owner);
+            return promise != null && promise.voted() && promise.accepted().equals(newest);
+        });
+    }
+
+    private void decide(Round round, Ballot ballot, RegisterValue current) {
+        ChangeFunction.Decision decision = task.change().apply(current);
+        // A value on which a majority agrees is chosen and need not be finished. The exception is an earlier attempt of
+        // this write that may still surface. Only a newer ballot at a majority rules that out.
+        boolean certain = isAgreed(round) && !mayHaveBeenAccepted();
+        if (decision instanceof ChangeFunction.Write && current.time() >= ballot.time()) {
+            // Two nodes wrote in the same tick. Another ballot keeps the order of versions strict.
+            clock.observe(current.time());
+            retryNow("another node wrote a version in the same tick");
+        } else if (decision instanceof ChangeFunction.Write write) {
+            send(round.ownerSets(), ballot, successor(current, ballot, write), this::retryLater);
+        } else if (decision instanceof ChangeFunction.Refuse refuse) {
+            ChangeResult refused = new ChangeResult.Refused(refuse.reason(), current);
+            if (certain) {
+                result.complete(refused);
+            } else {
+                acceptAgain(round, ballot, current, false, won -> result.complete(refused));
+            }
+        } else if (certain) {
+            done(current, newestOf(round), round, false);
+        } else {
+            finish(round, ballot, current, false);
+        }
+    }
+
+    private RegisterValue successor(RegisterValue current, Ballot ballot, ChangeFunction.Write write) {
+        return current.successor(task.write(), ballot.time(), write);
+    }
+
+    /** Sends the write itself. From now on an owner may have it. */
+    private void send(OwnerSets ownerSets, Ballot ballot, RegisterValue value, Consumer<Round> lost) {
+        sentIn = ownerSets.cluster();
+        Ballot next = nextBallotToPromise(ballot);
+        Consumer<Round> won = round -> {
+            if (!next.isZero()) {
+                promiseCache.put(
+                        task.key(), ownerSets, next, value, acceptors.loop().nanoTime());
+            }
+            done(value, ballot, round, false);
+        };
+        Round round = accept(ownerSets, ballot, next, value, task.requireAll(), won, decided -> {
+            chosen |= decided.won();
+            lost.accept(decided);
+        });
+        sent.put(round, ballot);
+    }
+
+    /**
+     * Returns the next ballot, to be promised together with the accept. This pays off for changes that build on the
+     * current value, because their writers tend to come again. For other changes the accepted ballot should stay the
+     * highest, which helps when ownership moves (see {@link Acceptor#merge}).
+     */
+    private Ballot nextBallotToPromise(Ballot ballot) {
+        return task.change().needsCurrent()
+                ? clock.next().filter(next -> next.compareTo(ballot) > 0).orElse(Ballot.ZERO)
+                : Ballot.ZERO;
+    }
+
+    private void finish(Round round, Ballot ballot, RegisterValue current, boolean superseded) {
+        acceptAgain(round, ballot, current, task.requireAll(), won -> done(current, ballot, won, superseded));
+    }
+
+    /** Writes the current value again under the new ballot, so that it is certainly chosen. */
+    private void acceptAgain(Round promised, Ballot ballot, RegisterValue current, boolean byAll, Consumer<Round> won) {
+        accept(promised.ownerSets(), ballot, Ballot.ZERO, current, byAll, won, this::retryLater);
+    }
+
+    private Round accept(
+            OwnerSets ownerSets,
+            Ballot ballot,
+            Ballot next,
+            RegisterValue value,
+            boolean byAll,
+            Consumer<Round> won,
+            Consumer<Round> lost) {
+        Round round = newRound(ownerSets, Accepted.class, byAll ? Round::isComplete : Round::won, decided -> {
+            boolean isWon = byAll ? decided.unacked().isEmpty() : decided.won();
+            (isWon ? won : lost).accept(decided);
+        });
+        Accept request = new Accept(ownerSets.stage(), task.key(), ballot, value.encode(), next);
+        acceptors.askAll(request, task.deadline(), round);
+        return round;
+    }
+
+    private static Ballot newestOf(Round round) {
+        return round.answers(Promised.class).values().stream()
+                .map(Promised::accepted)
+                .max(Ballot::compareTo)
+                .orElse(Ballot.ZERO);
+    }
+
+    private void done(RegisterValue value, Ballot ballot, Round round, boolean superseded) {
+        result.complete(
+                new ChangeResult.Done(value, ballot, superseded, round.acked(), round.unacked(), round.missing()));
+    }
+
+    /** Since when an owner may have accepted this write. Of attempts through other nodes, only the id tells the time. */
+    private long firstSent() {
+        long earlier = repeated ? timeOfId() : NEVER;
+        if (sent.isEmpty()) {
+            return earlier;
+        }
+        sent.entrySet().removeIf(round -> round.getKey().excludes(round.getValue()));
+        return sent.values().stream().map(Ballot::time).reduce(earlier, Math::min);
+    }
+
+    /** The lowest ballot time under which an owner may have accepted this write. The time in its id can be ahead of that. */
+    private long lowestBallotTime() {
+        long first = firstSent();
+        return repeated ? Math.max(0, first - HybridClock.stamp(MOST_AHEAD.toMillis())) : first;
+    }
+
+    private boolean mayHaveBeenAccepted() {
+        return firstSent() != NEVER;
+    }
+
+    private void retryNow(String problem) {
+        attempts++;
+        if (acceptors.isOver(task.deadline())) {
+            fail(problem);
+        } else {
+            attempt();
+        }
+    }
+
+    /**
+     * The pauses of rivals grow, so that they come apart. A write in doubt comes back after a short one, while the owners
+     * still remember the writes that came after its first attempt.
+     */
+    private void retryLater(Round lost) {
+        retryLater(lost.toString(), mayHaveBeenAccepted() ? attempts / QUICK_ATTEMPTS : attempts);
+    }
+
+    private void retryLater(String problem) {
+        retryLater(problem, attempts);
+    }
+
+    private void retryLater(String problem, int earlierPauses) {
+        boolean later = acceptors.pause(earlierPauses, task.deadline(), () -> failOnException(this::attempt));
+        attempts++;
+        if (!later) {
+            fail(problem);
+        }
+    }
+
+    private void fail(String problem) {
+        String reason = describe() + ": " + problem + (attempts > 0 ? ". Attempts: " + attempts : "");
+        String outlook = chosen
+                ? "A majority of the owners has it, but not all. It stays unless it is overwritten"
+                : "It may still appear. A retry under the same id is safe";
+        result.complete(
+                mayHaveBeenAccepted()
+                        ? new ChangeResult.Indeterminate(reason + ". " + outlook)
+                        : new ChangeResult.Unavailable(reason + ". Nothing was changed"));
+    }
+
+    private String describe() {
+        return task.key().bucket() + "/" + task.key().key() + " version " + task.write();
+    }
+
+    /**
+     * Ends the write with the exception that a change or an answer has thrown. Its caller would wait for ever
+     * otherwise.
+     */
+    private void failOnException(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException failure) {
+            result.completeExceptionally(failure);
+        }
+    }
+}

@@ -1,0 +1,293 @@
+package io.keplerfs.cluster.register;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
+import io.keplerfs.cluster.register.RegisterAnswer.Refused;
+import io.keplerfs.cluster.register.RegisterRequest.Accept;
+import io.keplerfs.cluster.register.RegisterWrite.Task;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes, reads and lists registers, whether this node owns them or not. All methods return at once, and the futures
+ * complete on the loop. There is no queue, not even for changes of the same key: ballots decide between rivals.
+ * A read, a listing or a resolve fails with {@link UnavailableException} if too few owners answer. Thread-safe.
+ */
+public final class Registers {
+    /** How long after its id was made a write is certainly new. Clients repeat no write earlier than twice that time. */
+    public static final Duration NEW = Duration.ofSeconds(1);
+
+    /** What an owner did with an accepted value that it was offered. */
+    public enum OfferResult {
+        /** It has the value, or a newer one. */
+        TAKEN,
+        /** It has promised a newer ballot that may never be used. {@link Registers#writeAgain} gets past that promise. */
+        REFUSED,
+        /** It cannot take any value now, because its disk is full or the stage has ended. Try again later. */
+        TURNED_AWAY
+    }
+
+    /** How long a round waits for an owner. A healthy owner answers within an fsync. */
+    public static final Duration ROUND_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final ChangeFunction KEEP = current -> new ChangeFunction.Keep();
+
+    private final Loop loop;
+    private final HybridClock clock;
+    private final AcceptorClient acceptors;
+    private final PromiseCache promiseCache = new PromiseCache();
+    private final FastestOwners fastest = new FastestOwners();
+
+    public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup) {
+        this(loop, rpc, clock, ownerLookup, ROUND_TIMEOUT);
+    }
+
+    public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup, Duration roundTimeout) {
+        this.loop = loop;
+        this.clock = clock;
+        this.acceptors = new AcceptorClient(loop, rpc, ownerLookup, roundTimeout);
+    }
+
+    /**
+     * Changes a register at most once. Nothing is sent if too few owners can be reached.
+     *
+     * @param id names this write and no other
+     * @param mayHaveBeenSent whether this write may have been tried before, by a caller that got an indeterminate
+     *     result or by a coordinator that crashed. If so, the call first finds out whether it happened
+     * @param requireAll whether every owner must have the write on disk. If only a majority has it by the deadline, the
+     *     result is indeterminate
+     */
+    public CompletableFuture<ChangeResult> change(
+            RegisterKey key,
+            VersionId id,
+            boolean mayHaveBeenSent,
+            ChangeFunction change,
+            boolean requireAll,
+            Duration timeout) {
+        return change(key, id, mayHaveBeenSent, change, requireAll, BallotWindow.ANY, timeout);
+    }
+
+    /**
+     * Changes a register at most once, with ballots of this window only.
+     *
+     * @param window {@link BallotWindow#below} for a write that other nodes may declare dead. Once a node has resolved
+     *     the write above the window, it can never happen
+     */
+    public CompletableFuture<ChangeResult> change(
+            RegisterKey key,
+            VersionId id,
+            boolean mayHaveBeenSent,
+            ChangeFunction change,
+            boolean requireAll,
+            BallotWindow window,
+            Duration timeout) {
+        Task task = new Task(key, id, mayHaveBeenSent, change, requireAll, false, window, acceptors.deadline(timeout));
+        return onLoop(propose(task)::start);
+    }
+
+    /**
+     * Repeats a write that may have been sent. If the owners cannot tell whether it has happened, the change decides by the
+     * current value, which may have replaced it.
+     */
+    public CompletableFuture<ChangeResult> repeat(
+            RegisterKey key, VersionId id, ChangeFunction change, BallotWindow window, Duration timeout) {
+        Task task = new Task(key, id, true, change, false, true, window, acceptors.deadline(timeout));
+        return onLoop(propose(task)::start);
+    }
+
+    /** Makes an id for a new write. */
+    public CompletableFuture<VersionId> newVersion() {
+        return onLoop(() -> completedFuture(
+                VersionId.notBefore(loop.time().millis(), loop.random().nextLong())));
+    }
+
+    /** The caller's own id for a write, or else a new one. */
+    public CompletableFuture<VersionId> chosenOrNewVersion(Optional<VersionId> chosen) {
+        return chosen.map(CompletableFuture::completedFuture).orElseGet(this::newVersion);
+    }
+
+    /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */
+    public CompletableFuture<ReadResult> read(RegisterKey key, Duration timeout) {
+        long deadline = acceptors.deadline(timeout);
+        RegisterWrite finisher =
+                propose(new Task(key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, deadline));
+        return onLoop(new RegisterRead(acceptors, fastest, finisher)::start);
+    }
+
+    /**
+     * Finds out what became of a write after its coordinator has restarted, and makes that final. The current value is
+     * written again under a new ballot, so that no older ballot can win any more.
+     *
+     * <p>Call it on the node that coordinated the write, because the clock of that node is above every ballot it ever
+     * made. See docs/internals/protocol.md#resolving-a-write-in-doubt.
+     *
+     * @param window the ballots to use. With {@link BallotWindow#from} the end of the coordinator's window any node can call it,
+     *     and even a live coordinator fails from then on
+     */
+    public CompletableFuture<WriteFateResult> resolve(
+            RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
+        RegisterWrite proposal = rewrite(key, write, window, timeout);
+        return onLoop(proposal::start)
+                .thenCompose(ChangeResult::requireDone)
+                .thenApply(done -> new WriteFateResult(proposal.fate(), done.value()));
+    }
+
+    /**
+     * Asks each other owner for its value, chosen or not, and tries each as it arrives. Completes with true at the first one that
+     * fits, and with false when no owner is left.
+     */
+    CompletableFuture<Boolean> tryOtherCopies(
+            RegisterKey key, Duration timeout, Function<RegisterAnswer.Found, CompletableFuture<Boolean>> fits) {
+        return onLoop(() -> {
+            OwnerSets now = acceptors.ownersOf(key);
+            Message query = new RegisterRequest.Query(now.stage(), key, true).encode();
+            List<NodeId> others = now.owners().stream()
+                    .filter(owner -> !owner.equals(acceptors.self()) && acceptors.reachable(owner))
+                    .toList();
+            return Futures.anyTrue(others, owner -> {
+                CompletableFuture<@Nullable RegisterAnswer> answered = new CompletableFuture<>();
+                acceptors.ask(
+                        owner, query, acceptors.deadline(timeout), (answer, failure) -> answered.complete(answer));
+                return answered.thenCompose(answer ->
+                        answer instanceof RegisterAnswer.Found copy ? fits.apply(copy) : completedFuture(false));
+            });
+        });
+    }
+
+    /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */
+    public CompletableFuture<Boolean> writeAgain(RegisterKey key, BallotWindow window, Duration timeout) {
+        return onLoop(rewrite(key, VersionId.NONE, window, timeout)::start)
+                .thenApply(ChangeResult.Done.class::isInstance);
+    }
+
+    /**
+     * Offers an accepted value to an owner that lacks it, as a late accept. This is always safe, because an owner that
+     * has promised or accepted anything newer refuses.
+     * Fails if the owner did not answer.
+     */
+    public CompletableFuture<OfferResult> offer(
+            RegisterKey key, Ballot ballot, RegisterValue value, NodeId to, Duration timeout) {
+        return onLoop(() -> {
+            OwnerSets now = acceptors.ownersOf(key);
+            // A former owner needs no value, and may be setting its registers aside.
+            return now.sets().isEmpty() || now.owners().contains(to)
+                    ? offerIn(now.stage(), key, ballot, value, to, timeout)
+                    : completedFuture(OfferResult.TAKEN);
+        });
+    }
+
+    /**
+     * Offers an accepted value to an owner as long as this stage lasts. A value that was read from another owner in
+     * this stage must not arrive in a later one, because it may have been deleted and forgotten by then.
+     *
+     * @return what the owner did with it, {@link OfferResult#TURNED_AWAY} if the stage has ended. Fails if the owner
+     *     did not answer
+     */
+    public CompletableFuture<OfferResult> offerIn(
+            long stage, RegisterKey key, Ballot ballot, RegisterValue value, NodeId to, Duration timeout) {
+        long deadline = acceptors.deadline(timeout);
+        Accept accept = new Accept(stage, key, ballot, value.encode(), Ballot.ZERO);
+        return onLoop(() -> {
+            CompletableFuture<OfferResult> offered = new CompletableFuture<>();
+            acceptors.ask(to, accept.encode(), deadline, (answer, failure) -> {
+                if (answer == null) {
+                    offered.completeExceptionally(failure);
+                } else {
+                    offered.complete(offered(answer, ballot));
+                }
+            });
+            return offered;
+        });
+    }
+
+    private static OfferResult offered(RegisterAnswer answer, Ballot ballot) {
+        if (answer instanceof Refused refused) {
+            return refused.accepted().compareTo(ballot) >= 0 ? OfferResult.TAKEN : OfferResult.REFUSED;
+        }
+        return answer instanceof Accepted ? OfferResult.TAKEN : OfferResult.TURNED_AWAY;
+    }
+
+    /**
+     * Lists one page of a bucket's keys that have a value. The page has every key that was written before the call
+     * began. It is not a snapshot.
+     *
+     * @param shardCount number of shards of the bucket
+     * @param fold a folder is one entry, which has one of its keys and nothing else
+     * @param after only keys above it in byte order, empty from the start
+     * @param limit most entries of the page. A page of large entries has fewer
+     * @param withPayload whether the entries carry their whole payloads, or each only its {@link io.keplerfs.cluster.register.value.Summary}
+     */
+    public CompletableFuture<ListResult> list(
+            String bucket, int shardCount, Fold fold, String after, int limit, boolean withPayload, Duration timeout) {
+        if (shardCount < 1 || limit < 1) {
+            throw new IllegalArgumentException("a listing of " + shardCount + " shards and " + limit + " entries");
+        }
+        long deadline = acceptors.deadline(timeout);
+        Listing.Task task = new Listing.Task(bucket, shardCount, fold, limit, withPayload, deadline);
+        return onLoop(() -> new Listing(acceptors, task, after).start());
+    }
+
+    /**
+     * Finds the registers of a bucket that have changed behind a cursor.
+     *
+     * @param cursor empty from the beginning
+     */
+    public CompletableFuture<ChangeBatch> changes(
+            String bucket, int shardCount, Optional<ChangeCursor> cursor, Duration timeout) {
+        long deadline = acceptors.deadline(timeout);
+        return onLoop(() -> new ChangeScan(acceptors, bucket, shardCount, cursor, deadline).start());
+    }
+
+    /**
+     * Reads a register of which one owner has accepted this ballot. If the majority does not have that write, the current value is
+     * written again above it. So the write has happened and is in the result, or it can never happen.
+     */
+    public CompletableFuture<RegisterValue> readSettled(RegisterKey key, Ballot seen, Duration timeout) {
+        return loop.onLoop(read(key, timeout)).thenCompose(found -> {
+            if (found.ballot().compareTo(seen) >= 0) {
+                return completedFuture(found.value());
+            }
+            clock.observe(seen.time());
+            return rewrite(key, VersionId.NONE, BallotWindow.from(seen.time() + 1), timeout)
+                    .start()
+                    .thenCompose(ChangeResult::requireDone)
+                    .thenApply(ChangeResult.Done::value);
+        });
+    }
+
+    private RegisterWrite rewrite(RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
+        return propose(new Task(key, write, true, KEEP, false, true, window, acceptors.deadline(timeout)));
+    }
+
+    private RegisterWrite propose(Task task) {
+        return new RegisterWrite(acceptors, clock, promiseCache, task);
+    }
+
+    private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
+        return completedFuture(work).thenComposeAsync(Supplier::get, loop::execute);
+    }
+}

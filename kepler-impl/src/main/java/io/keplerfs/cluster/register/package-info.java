@@ -1,0 +1,23 @@
+/**
+ * One compare-and-set register per key, replicated to its owners with CASPaxos. It holds the manifests of files, the
+ * records of buckets and the views of the cluster.
+ *
+ * <pre>
+ * proposer (any node):   Registers → RegisterWrite, RegisterRead, Listing → AcceptorClient → owners
+ *                          HybridClock (makes ballots), PromiseCache (saves a round trip), Round (counts answers)
+ *                          ChangeScan → ChangeBatch, ChangeCursor (what has changed in a bucket)
+ * owner:                 AcceptorServer → Acceptor (rules) → Store
+ *                          OwnershipStageGate (refuses old stages), BallotFloor, WriteHistory, LocalListing
+ *                          DamagedRegisters (replaces damaged rows) → Registers
+ * all members:           repair → TombstoneRemovalRpc → Store
+ * owners of a key:       OwnerLookup → OwnerSets, implemented by view.Views
+ * on the wire:           RegisterRequest, RegisterAnswer
+ * on disk:               RegisterValue, WriteHistory
+ * </pre>
+ *
+ * <p>The rules are in docs/internals/protocol.md.
+ */
+@NullMarked
+package io.keplerfs.cluster.register;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,76 @@
+package io.keplerfs.cluster.register.value;
+
+import java.util.List;
+
+/**
+ * Computes the new value of a register from the current one. It runs on the loop, perhaps several times, each time with
+ * a newer value. It must be quick and depend on its argument alone.
+ */
+@FunctionalInterface
+public interface ChangeFunction {
+    Decision apply(RegisterValue current);
+
+    /**
+     * Whether the change depends on the current value. If not, the first attempt skips the prepare round and applies
+     * the change to {@link RegisterValue#NONE}.
+     */
+    default boolean needsCurrent() {
+        return true;
+    }
+
+    /** Writes the payload over any value. */
+    static ChangeFunction overwriteWith(byte[] payload) {
+        return always(new Write(payload, false));
+    }
+
+    /** Writes a tombstone over any value. */
+    static ChangeFunction toTombstone(byte[] payload) {
+        return always(new Write(payload, true));
+    }
+
+    private static ChangeFunction always(Write write) {
+        return new ChangeFunction() {
+            @Override
+            public Decision apply(RegisterValue current) {
+                return write;
+            }
+
+            @Override
+            public boolean needsCurrent() {
+                return false;
+            }
+        };
+    }
+
+    /** What to do with the current value. */
+    sealed interface Decision permits Write, Refuse, Keep {}
+
+    /**
+     * Replaces the current value.
+     *
+     * @param tombstone whether the new value means "deleted"
+     * @param fence fencing token of this write, 0 for none. Owners remember the highest, see {@link WriteHistory#fence}
+     * @param known earlier writes that this one replaces, although they may never have been in this register. They count
+     *     as ancestors
+     */
+    record Write(byte[] payload, boolean tombstone, long fence, List<RegisterValue.PastWrite> known)
+            implements Decision {
+        public Write(byte[] payload, boolean tombstone, long fence) {
+            this(payload, tombstone, fence, List.of());
+        }
+
+        public Write(byte[] payload, boolean tombstone) {
+            this(payload, tombstone, 0);
+        }
+    }
+
+    /**
+     * Leaves the current value, because the condition of the caller does not hold.
+     *
+     * @param reason text for the caller
+     */
+    record Refuse(String reason) implements Decision {}
+
+    /** Leaves the current value, because it is what the caller wanted. */
+    record Keep() implements Decision {}
+}

@@ -1,0 +1,59 @@
+package io.keplerfs.cluster.register.value;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.values.NodeId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The result of changing a register: done, refused, unavailable or indeterminate. The reasons name the key, the write
+ * and the answers of the owners.
+ */
+public sealed interface ChangeResult {
+    /** Why the write is not done. Empty if it is. */
+    default String reason() {
+        return "";
+    }
+
+    /** Fails as unavailable unless the write is done. For a change that keeps the value, and so leaves no doubt. */
+    default CompletableFuture<Done> requireDone() {
+        return this instanceof Done done
+                ? CompletableFuture.completedFuture(done)
+                : CompletableFuture.failedFuture(new UnavailableException(reason()));
+    }
+
+    /**
+     * The write happened. A majority of every set of owners has it on disk.
+     *
+     * @param value the value when the write was finished: this write, or a later one built on it
+     * @param ballot the ballot under which a majority accepted {@code value}
+     * @param superseded whether {@code value} is a later write
+     * @param acked owners that have {@code value} so far
+     * @param unacked owners that had refused or not answered when the majority was complete
+     * @param missing completes on the loop when every owner has answered or timed out, with the owners that lack
+     *     {@code value} and need repair
+     */
+    record Done(
+            RegisterValue value,
+            Ballot ballot,
+            boolean superseded,
+            List<NodeId> acked,
+            List<NodeId> unacked,
+            CompletionStage<List<NodeId>> missing)
+            implements ChangeResult {}
+
+    /**
+     * The condition does not hold. The write did not happen and never will.
+     *
+     * @param current the value that the condition was checked against
+     */
+    record Refused(String reason, RegisterValue current) implements ChangeResult {}
+
+    /** The write did not happen and never will, because no owner can have accepted it. */
+    record Unavailable(String reason) implements ChangeResult {}
+
+    /** The write may have happened or may still happen. It can be retried under the same id. */
+    record Indeterminate(String reason) implements ChangeResult {}
+}

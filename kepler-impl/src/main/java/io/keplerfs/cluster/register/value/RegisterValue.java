@@ -1,0 +1,252 @@
+package io.keplerfs.cluster.register.value;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The value of a register: one write and the writes it was built on. The payload array must not change.
+ *
+ * <pre>
+ * format      u8, 1
+ * flags       u8, bit 0 = absent, bit 1 = fenced
+ * id          uuid
+ * time        long
+ * forgotten   long
+ * fence       long, only if fenced
+ * ancestors   list of (uuid id, long time), most recent first
+ * payload     the rest
+ * </pre>
+ *
+ * <p>No bytes at all stand for {@link #NONE}.
+ *
+ * @param id the write that made this value
+ * @param time hybrid-clock time of the first ballot it was proposed with. Versions are ordered by it, see
+ *     {@link io.keplerfs.spi.Ballot#time}
+ * @param ancestors the writes it was built on, most recent first, at most {@link #MAX_ANCESTORS}
+ * @param forgottenUpTo ancestors that were left out were written at this time or before, 0 if none was left out
+ * @param absent whether there is no file: the register was never written, or this is a tombstone. A tombstone may have
+ *     a payload
+ * @param fence highest fencing token that this or an earlier value is known to have been written with, 0 if none
+ * @param payload opaque bytes, at most {@link #MAX_PAYLOAD_BYTES}
+ */
+public record RegisterValue(
+        VersionId id,
+        long time,
+        List<PastWrite> ancestors,
+        long forgottenUpTo,
+        boolean absent,
+        long fence,
+        byte[] payload) {
+    /** The value of a register that was never written. */
+    public static final RegisterValue NONE =
+            new RegisterValue(new VersionId(new UUID(0, 0)), 0, List.of(), 0, true, new byte[0]);
+    /** Enough for the writers that can overtake one retry. After more of them, the outcome of the retry is unknown. */
+    public static final int MAX_ANCESTORS = 16;
+    /** The head of a message has room for several values of this size. */
+    public static final int MAX_PAYLOAD_BYTES = 1 << 20;
+
+    private static final int FORMAT = 1;
+    private static final int ABSENT = 1;
+    private static final int FENCED = 2;
+
+    /** A write and its place in the order of versions. */
+    public record PastWrite(VersionId id, long time) {
+        static final int BYTES = 24;
+        static final long MOST_AHEAD = HybridClock.stamp(Duration.ofDays(2).toMillis());
+
+        static PastWrite read(WireReader in) {
+            return new PastWrite(in.version(), in.int64());
+        }
+
+        void write(WireWriter out) {
+            out.version(id).int64(time);
+        }
+
+        /** The time of the cluster at this write, in milliseconds since 1970. */
+        public long millis() {
+            return HybridClock.millis(time);
+        }
+
+        /**
+         * The time of this write, or the time in its id if that is later. Whoever forgets the write remembers this time, because a
+         * retry knows only its id. An id can be made by a clock that is ahead. A time that is days ahead is no time but part of a
+         * random id.
+         */
+        long latestTime() {
+            long made = HybridClock.stamp(id.notBeforeMillis().orElse(0));
+            return made > time && made - time < MOST_AHEAD ? made : time;
+        }
+    }
+
+    public RegisterValue {
+        ancestors = List.copyOf(ancestors);
+        if (ancestors.size() > MAX_ANCESTORS) {
+            throw new IllegalArgumentException(ancestors.size() + " ancestors, at most " + MAX_ANCESTORS);
+        }
+        if (payload.length > MAX_PAYLOAD_BYTES) {
+            throw new IllegalArgumentException(
+                    "the payload of a register is at most " + MAX_PAYLOAD_BYTES + " bytes, not " + payload.length);
+        }
+    }
+
+    /** Makes a value without a fencing token. */
+    public RegisterValue(
+            VersionId id, long time, List<PastWrite> ancestors, long forgottenUpTo, boolean absent, byte[] payload) {
+        this(id, time, ancestors, forgottenUpTo, absent, 0, payload);
+    }
+
+    /** The time of the cluster at this write, in milliseconds since 1970. */
+    public long millis() {
+        return HybridClock.millis(time);
+    }
+
+    /** Whether the register was never written. False for a tombstone. */
+    public boolean isNone() {
+        return id.equals(NONE.id);
+    }
+
+    /** This write as owners remember it. */
+    public PastWrite asPastWrite() {
+        return new PastWrite(id, time);
+    }
+
+    /** Whether this value was built on that write, as far as the ancestors tell. If so, that write has happened. */
+    public boolean descendsFrom(VersionId write) {
+        return ancestors.stream().anyMatch(ancestor -> ancestor.id().equals(write));
+    }
+
+    /** Compares values of two clusters, whose ballots tell no order. The ancestors decide, or else the times in the ids. */
+    public boolean isLaterThan(RegisterValue other) {
+        return !other.descendsFrom(id)
+                && (descendsFrom(other.id)
+                        || id.notBeforeMillis().orElse(0)
+                                > other.id.notBeforeMillis().orElse(0));
+    }
+
+    /**
+     * Whether the ancestors go back beyond this time without a gap. Then this value was built on every write that has
+     * happened since, and names it. An unconditional write begins a new line, so nothing older is named after it.
+     */
+    public boolean namesAllSince(long since) {
+        long oldest =
+                ancestors.isEmpty() ? time : ancestors.get(ancestors.size() - 1).time();
+        return !isNone() && (oldest < since || (forgottenUpTo > 0 && forgottenUpTo < since));
+    }
+
+    /** Makes the value of a write that depends on no earlier value. */
+    public static RegisterValue first(VersionId id, long time, ChangeFunction.Write write) {
+        return new RegisterValue(id, time, write.known(), 0, write.tombstone(), write.fence(), write.payload());
+    }
+
+    /** Makes the value of a write on top of this one. */
+    public RegisterValue successor(VersionId id, long time, ChangeFunction.Write write) {
+        if (isNone()) {
+            return first(id, time, write);
+        }
+        List<PastWrite> line = new ArrayList<>(ancestors.size() + 1);
+        line.add(asPastWrite());
+        line.addAll(ancestors);
+        long forgotten = forgottenUpTo;
+        while (line.size() > MAX_ANCESTORS) {
+            forgotten = Math.max(forgotten, line.remove(line.size() - 1).latestTime());
+        }
+        // They are no part of this line, so they must not make it seem to go back further.
+        long oldest = line.get(line.size() - 1).time();
+        write.known().stream()
+                .filter(known -> line.stream().noneMatch(past -> past.id().equals(known.id())))
+                .map(known -> new PastWrite(known.id(), Math.max(known.time(), oldest)))
+                .limit(MAX_ANCESTORS - line.size())
+                .toList()
+                .forEach(line::add);
+        long highest = Math.max(fence, write.fence());
+        return new RegisterValue(id, time, line, forgotten, write.tombstone(), highest, write.payload());
+    }
+
+    public RegisterValue withoutAncestors() {
+        return new RegisterValue(id, time, List.of(), 0, absent, fence, payload);
+    }
+
+    /** The same write with another payload. */
+    public RegisterValue withPayload(byte[] other) {
+        return new RegisterValue(id, time, ancestors, forgottenUpTo, absent, fence, other);
+    }
+
+    /** Returns this value with a higher fencing token that owners remember from other values. */
+    public RegisterValue fenced(long remembered) {
+        return remembered <= fence || isNone()
+                ? this
+                : new RegisterValue(id, time, ancestors, forgottenUpTo, absent, remembered, payload);
+    }
+
+    /** Returns the bytes that an owner stores. */
+    public byte[] encode() {
+        if (isNone()) {
+            return NONE.payload;
+        }
+        WireWriter out = new WireWriter();
+        out.u8(FORMAT).u8((absent ? ABSENT : 0) | (fence > 0 ? FENCED : 0));
+        out.version(id).int64(time).int64(forgottenUpTo);
+        if (fence > 0) {
+            out.int64(fence);
+        }
+        out.list(ancestors, (writer, ancestor) -> ancestor.write(writer));
+        return out.raw(payload).toBytes();
+    }
+
+    /** Returns the accepted value of a row, with all earlier writes and the fencing token that its owner remembers. */
+    public static RegisterValue withHistory(RegisterRow row) {
+        RegisterValue value = decode(row.value());
+        WriteHistory history = WriteHistory.decode(row.memory());
+        List<PastWrite> earlier = new ArrayList<>(value.ancestors);
+        history.writes().stream()
+                .filter(write -> write.time() < value.time && !value.descendsFrom(write.id()))
+                .limit(MAX_ANCESTORS - earlier.size())
+                .forEach(earlier::add);
+        long fence = Math.max(value.fence, history.fence());
+        return new RegisterValue(
+                value.id, value.time, earlier, value.forgottenUpTo, value.absent, fence, value.payload);
+    }
+
+    /** How many bytes of its encoded form a listing needs: those up to the end of the {@link Summary}. */
+    public int listedBytes(byte[] encoded) {
+        return absent ? 0 : encoded.length - Summary.restBytes(payload);
+    }
+
+    /** Whether the bytes are a value and no tombstone. Reads only the flags. */
+    public static boolean isLive(byte[] encoded) {
+        return encoded.length > 1 && (encoded[1] & ABSENT) == 0;
+    }
+
+    /** Reads what {@link #encode} wrote. Throws {@link MalformedMessageException} for anything else. */
+    public static RegisterValue decode(byte[] bytes) {
+        if (bytes.length == 0) {
+            return NONE;
+        }
+        WireReader in = new WireReader(bytes);
+        int format = in.u8();
+        int flags = in.u8();
+        if (format != FORMAT || flags > (ABSENT | FENCED)) {
+            throw new MalformedMessageException("register value of format " + format + ", flags " + flags
+                    + ". This version reads only format " + FORMAT);
+        }
+        VersionId id = in.version();
+        long time = in.int64();
+        long forgotten = in.int64();
+        long fence = (flags & FENCED) != 0 ? in.int64() : 0;
+        List<PastWrite> ancestors = in.list(PastWrite::read);
+        byte[] payload = in.raw(in.remaining());
+        return in.value(() -> new RegisterValue(id, time, ancestors, forgotten, (flags & ABSENT) != 0, fence, payload));
+    }
+
+    @Override
+    public String toString() {
+        return isNone() ? "nothing" : (absent ? "tombstone " : "version ") + id + " of " + time;
+    }
+}

@@ -1,0 +1,128 @@
+package io.keplerfs.cluster.register.value;
+
+import com.google.common.collect.Iterables;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
+import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Remembers which writes an owner of a register has accepted, and their ancestors. A writer that does not know whether
+ * its write happened learns from it that it may have. See docs/internals/protocol.md#at-most-once, rules c and d.
+ *
+ * <pre>
+ * format      u8, 1
+ * flags       u8, bit 0 = inherited, bit 1 = fenced
+ * forgotten   long
+ * fence       long, only if fenced
+ * marks       list of (uuid id, long time), latest first
+ * </pre>
+ *
+ * <p>No bytes stand for {@link #EMPTY}. The latest {@value #CAPACITY} writes are kept. The order of learning does not
+ * matter, so owners that know the same writes have equal bytes.
+ *
+ * @param writes latest first
+ * @param forgottenUpTo a write of this time or before may have been forgotten, 0 if none was
+ * @param inherited whether this owner has the accepted value below a promise that was made without it, by a merge. It then
+ *     knows the value but does not vote for it
+ * @param fence highest fencing token of any value that this owner accepted, 0 if none. It stays when an unconditional
+ *     write, which does not look at the value it replaces, comes later. Every majority that prepares learns the token
+ *     of every write that a majority accepted. The token may belong to a write that failed
+ */
+public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherited, long fence) {
+    static final WriteHistory EMPTY = new WriteHistory(List.of(), 0, false, 0);
+    /** Takes at most 1.5 KB per register. A retry is in doubt only after this many later writes of the same key. */
+    static final int CAPACITY = 64;
+
+    private static final int FORMAT = 1;
+    private static final int INHERITED = 1;
+    private static final int FENCED = 2;
+    private static final byte[] NO_BYTES = new byte[0];
+    private static final Comparator<PastWrite> LATEST_FIRST =
+            Comparator.comparingLong(PastWrite::time).reversed().thenComparing(PastWrite::id);
+
+    public WriteHistory {
+        writes = List.copyOf(writes);
+    }
+
+    /** The history of an owner that has lost it. Any write with a ballot up to this time may have been accepted. */
+    public static WriteHistory lost(long ballotTime) {
+        return new WriteHistory(List.of(), ballotTime + PastWrite.MOST_AHEAD, false, 0);
+    }
+
+    /** Whether the write is among those that are remembered. */
+    public boolean remembers(VersionId id) {
+        return writes.stream().anyMatch(write -> write.id().equals(id));
+    }
+
+    /** Returns this history after the owner has accepted the value: with its write and its ancestors. */
+    public WriteHistory voted(RegisterValue value) {
+        List<PastWrite> learned = new ArrayList<>(value.ancestors());
+        if (!value.isNone()) {
+            learned.add(value.asPastWrite());
+        }
+        return with(learned, Math.max(forgottenUpTo, value.forgottenUpTo()), false, Math.max(fence, value.fence()));
+    }
+
+    /**
+     * Returns the union of both histories.
+     *
+     * @param nowInherited whether the accepted value is inherited after the merge
+     */
+    public WriteHistory merged(WriteHistory other, boolean nowInherited) {
+        long forgotten = Math.max(forgottenUpTo, other.forgottenUpTo);
+        return with(other.writes, forgotten, nowInherited, Math.max(fence, other.fence));
+    }
+
+    /** Adds these writes, and forgets the oldest ones that do not fit. */
+    private WriteHistory with(List<PastWrite> learned, long forgottenUpTo, boolean inherited, long fence) {
+        Map<VersionId, Long> known = new HashMap<>();
+        Iterables.concat(writes, learned).forEach(write -> known.merge(write.id(), write.time(), Math::max));
+        List<PastWrite> all = new ArrayList<>(known.size());
+        known.forEach((id, time) -> all.add(new PastWrite(id, time)));
+        all.sort(LATEST_FIRST);
+        long forgotten = forgottenUpTo;
+        while (all.size() > CAPACITY) {
+            forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
+        }
+        return new WriteHistory(all, forgotten, inherited, fence);
+    }
+
+    public byte[] encode() {
+        if (equals(EMPTY)) {
+            return NO_BYTES;
+        }
+        WireWriter out = new WireWriter()
+                .u8(FORMAT)
+                .u8((inherited ? INHERITED : 0) | (fence > 0 ? FENCED : 0))
+                .int64(forgottenUpTo);
+        if (fence > 0) {
+            out.int64(fence);
+        }
+        return out.list(writes, (rest, write) -> write.write(rest)).toBytes();
+    }
+
+    public static WriteHistory decode(byte[] bytes) {
+        if (bytes.length == 0) {
+            return EMPTY;
+        }
+        WireReader in = new WireReader(bytes);
+        int format = in.u8();
+        int flags = in.u8();
+        if (format != FORMAT || flags > (INHERITED | FENCED)) {
+            throw new MalformedMessageException("register memory of format " + format + ", flags " + flags
+                    + ". This version reads only format " + FORMAT);
+        }
+        long forgotten = in.int64();
+        long fence = (flags & FENCED) != 0 ? in.int64() : 0;
+        List<PastWrite> writes = in.list(PastWrite::read);
+        in.end();
+        return new WriteHistory(writes, forgotten, (flags & INHERITED) != 0, fence);
+    }
+}

@@ -1,0 +1,79 @@
+package io.keplerfs.cluster.repair;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.admin.RepairReport;
+import io.keplerfs.admin.RepairStatus;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.repair.RepairControlMessages.Command;
+import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.RepairJob;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/**
+ * Asks each member about its repair jobs and sends it the commands of an operator. Thread-safe.
+ *
+ * @param labels finds the label of a member, empty if it is not known
+ */
+public record RepairControlClient(RepairContext node, Function<NodeId, String> labels) implements ClusterRepair {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    @Override
+    public CompletableFuture<RepairReport> statusAsync() {
+        return ask(Command.STATUS, "", 0, List.of());
+    }
+
+    @Override
+    public CompletableFuture<RepairReport> startAsync(RepairJob job, List<NodeId> nodes) {
+        return ask(Command.START, job.word(), 0, nodes);
+    }
+
+    @Override
+    public CompletableFuture<RepairReport> pauseAsync(RepairJob job, List<NodeId> nodes) {
+        return ask(Command.PAUSE, job.word(), 0, nodes);
+    }
+
+    @Override
+    public CompletableFuture<RepairReport> resumeAsync(RepairJob job, List<NodeId> nodes) {
+        return ask(Command.RESUME, job.word(), 0, nodes);
+    }
+
+    @Override
+    public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
+        return ask(Command.THROTTLE, "", bytesPerSecond, nodes);
+    }
+
+    private CompletableFuture<RepairReport> ask(Command command, String job, long limit, List<NodeId> named) {
+        Set<NodeId> all = new LinkedHashSet<>(named);
+        if (named.isEmpty()) {
+            all.add(node.self());
+            node.views().ownership().map(Ownership::allMembers).ifPresent(all::addAll);
+        }
+        WireWriter request =
+                MessageKind.REPAIR.request().constant(command).text(job).int64(limit);
+        return node.askEach(all, peer -> node.rpc().ask(peer, request, TIMEOUT, in -> in))
+                .thenApply(answers -> {
+                    List<RepairStatus> states = new ArrayList<>();
+                    answers.forEach(
+                            (peer, in) -> states.add(RepairControlMessages.readAnswer(in, peer, labels.apply(peer))));
+                    states.sort(Comparator.comparing(RepairStatus::label).thenComparing(RepairStatus::node));
+                    all.removeAll(answers.keySet());
+                    if (!named.isEmpty() && !all.isEmpty()) {
+                        throw new CompletionException(new UnavailableException("no answer from " + all
+                                + "; they may or may not have followed the command, the others have"));
+                    }
+                    return new RepairReport(states, List.copyOf(all));
+                });
+    }
+}

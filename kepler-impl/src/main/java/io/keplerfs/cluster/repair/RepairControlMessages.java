@@ -1,0 +1,96 @@
+package io.keplerfs.cluster.repair;
+
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.admin.RepairStatus;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Message;
+import io.keplerfs.values.Backlog;
+import io.keplerfs.values.JobProgress;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import io.keplerfs.values.RepairJob;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Encodes the messages between {@link RepairControlClient} and {@link RepairControlServer}.
+ *
+ * <pre>
+ * request  u8 kind | u8 command | text job to start, pause or resume | long bytes per second to throttle
+ * answer   u8 0 | status  or  u8 1 | text why the command is refused
+ * status   list of job | list of backlog | long under-replicated chunks | long bandwidth | long trash | long unreferenced
+ * backlog  text priority | long tasks | long chunks | long bytes
+ * job      text name | text state | long done | long total | long done bytes | long total bytes
+ *          | long bytes per second | long found | long last finished, milliseconds since 1970, -1 never
+ * </pre>
+ */
+final class RepairControlMessages {
+    /** What an operator wants of a node. */
+    enum Command {
+        STATUS,
+        START,
+        PAUSE,
+        RESUME,
+        THROTTLE
+    }
+
+    private static final int DONE = 0;
+    private static final int REFUSED = 1;
+
+    private RepairControlMessages() {}
+
+    static Message refused(String why) {
+        return Message.of(new WireWriter().u8(REFUSED).text(why).toBuffer());
+    }
+
+    static Message write(RepairStatus status) {
+        WireWriter out = new WireWriter().u8(DONE).list(status.jobs(), RepairControlMessages::write);
+        out.list(status.backlog(), RepairControlMessages::write);
+        out.int64(status.underReplicatedChunks()).int64(status.bandwidthBytesPerSecond());
+        return out.int64(status.trashBytes()).int64(status.unreferencedBytes()).toMessage();
+    }
+
+    private static void write(WireWriter out, Backlog backlog) {
+        out.text(backlog.priority().name());
+        out.int64(backlog.tasks()).int64(backlog.chunks()).int64(backlog.bytes());
+    }
+
+    private static void write(WireWriter out, JobProgress job) {
+        out.text(job.job().word())
+                .text(job.state().name())
+                .int64(job.done())
+                .int64(job.total())
+                .int64(job.doneBytes())
+                .int64(job.totalBytes())
+                .int64(job.bytesPerSecond())
+                .int64(job.found())
+                .int64(job.lastFinished().map(Instant::toEpochMilli).orElse(-1L));
+    }
+
+    static RepairStatus readAnswer(WireReader in, NodeId node, String label) {
+        if (in.u8() == REFUSED) {
+            throw new CompletionException(new InvalidRequestException("node " + node + " refused: " + in.text()));
+        }
+        List<JobProgress> jobs = in.list(RepairControlMessages::readJob);
+        List<Backlog> backlog = in.list(
+                reader -> new Backlog(Priority.valueOf(reader.text()), reader.int64(), reader.int64(), reader.int64()));
+
+        return new RepairStatus(node, label, jobs, backlog, in.int64(), in.int64(), in.int64(), in.int64());
+    }
+
+    private static JobProgress readJob(WireReader in) {
+        return new JobProgress(
+                RepairJob.parse(in.text()),
+                JobProgress.State.valueOf(in.text()),
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli));
+    }
+}

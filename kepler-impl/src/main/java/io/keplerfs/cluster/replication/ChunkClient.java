@@ -1,0 +1,124 @@
+package io.keplerfs.cluster.replication;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.Lane;
+import io.keplerfs.spi.Message;
+import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe. */
+record ChunkClient(Rpc rpc) {
+    /** A pin is one small transaction, and hashes one chunk at most. A node that needs longer is stuck. */
+    static final Duration PIN_TIMEOUT = Duration.ofSeconds(5);
+    /** Longest silence during a transfer, which includes the receiver's fsync. A disk that needs longer is stuck. */
+    static final Duration BULK_SILENCE = Duration.ofSeconds(15);
+
+    /**
+     * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
+     *
+     * @param chunk computed from this very buffer, because this node does not hash its own copy again
+     * @param onlyCopy whether a copy that the node has is read first, because no other node could replace a damaged one
+     */
+    CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes, boolean onlyCopy) {
+        return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
+                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk) : completedFuture(have))
+                .thenCompose(whole -> whole ? completedFuture(null) : put(to, chunk, Optional.of(pin), bytes));
+    }
+
+    private CompletableFuture<Boolean> isWhole(NodeId at, ChunkId chunk) {
+        return get(at, chunk, 0, 0, true)
+                .thenApply(none -> true)
+                .exceptionallyCompose(Futures.fallback(MissingChunkException.class, false));
+    }
+
+    /**
+     * Records a reference at the node. Completes with whether the node has the bytes already. Fails with {@link
+     * UploadReleasedException} if the node takes the upload for dead and has recorded nothing. Fails with {@link
+     * NoRoomException} if the reference is recorded, but the disk is full.
+     *
+     * @param newBytes whether the upload is still running. A node without the bytes may then leave the reference to their put
+     */
+    CompletableFuture<Boolean> pin(NodeId to, ChunkRef chunk, Pin pin, boolean newBytes) {
+        WireWriter head = MessageKind.PIN.request().chunk(chunk.id()).uint(chunk.sizeBytes());
+        return rpc.call(to, Lane.CONTROL, head.bool(newBytes).pin(pin).toMessage(), PIN_TIMEOUT)
+                .thenCompose(answer -> hasBytes(to, chunk, answer));
+    }
+
+    private static CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, Message answer) {
+        return switch (new WireReader(answer.head()).u8()) {
+            case ChunkMessages.HAVE -> completedFuture(true);
+            case ChunkMessages.NEEDED -> completedFuture(false);
+            case ChunkMessages.NO_ROOM -> failedFuture(new NoRoomException(to, chunk));
+            case ChunkMessages.RELEASED ->
+                failedFuture(new UploadReleasedException("the upload of chunk " + chunk.id()
+                        + " was taken for dead and released on " + to + ". Begin the put anew"));
+            default -> failedFuture(new MalformedMessageException(to + " answered with an unknown code"));
+        };
+    }
+
+    /** Records references at the node. Completes with the chunks of which it has both the reference and the bytes. */
+    CompletableFuture<List<ChunkId>> pinStored(NodeId to, List<ChunkId> chunks, Pin pin) {
+        WireWriter head = MessageKind.PIN_STORED.request().pin(pin).list(chunks, WireWriter::chunk);
+        return rpc.call(to, Lane.CONTROL, head.toMessage(), BULK_SILENCE).thenApply(answer -> {
+            byte[] codes = new WireReader(answer.head()).raw(chunks.size());
+            return IntStream.range(0, codes.length)
+                    .filter(at -> codes[at] == ChunkMessages.HAVE)
+                    .mapToObj(chunks::get)
+                    .toList();
+        });
+    }
+
+    /**
+     * Sends the bytes of a chunk. Fails with {@link NoRoomException} if the disk is full.
+     *
+     * @param pin empty for a copy, whose reference the owner has recorded before
+     */
+    CompletableFuture<Void> put(NodeId to, ChunkId chunk, Optional<Pin> pin, ByteBuffer bytes) {
+        WireWriter head = MessageKind.CHUNK_PUT.request().chunk(chunk).optional(pin, WireWriter::pin);
+        return rpc.call(to, Lane.BULK, new Message(head.toBuffer(), bytes.duplicate()), BULK_SILENCE)
+                .thenCompose(answer -> hasBytes(to, new ChunkRef(chunk, bytes.remaining()), answer))
+                .thenAccept(stored -> {});
+    }
+
+    /** Reads a part of a chunk. Fails with {@link MissingChunkException} if the node has no good copy. */
+    CompletableFuture<LentBuffer> get(NodeId from, ChunkId chunk, int offset, int length, boolean verify) {
+        WireWriter head = MessageKind.CHUNK_GET
+                .request()
+                .chunk(chunk)
+                .uint(offset)
+                .uint(length)
+                .bool(verify);
+        return rpc.call(from, Lane.BULK, head.toMessage(), BULK_SILENCE).thenCompose(answer -> {
+            int code = new WireReader(answer.head()).u8();
+            if (code == ChunkMessages.UNREADABLE) {
+                return failedFuture(new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
+            } else if (code == ChunkMessages.MISSING) {
+                return failedFuture(new MissingChunkException(chunk, "not on " + from));
+            }
+            if (answer.body().remaining() != length) {
+                return failedFuture(new MalformedMessageException(
+                        from + " sent " + answer.body().remaining() + " bytes instead of " + length));
+            }
+            return completedFuture(new LentBuffer(answer.body(), answer.onRelease()));
+        });
+    }
+}

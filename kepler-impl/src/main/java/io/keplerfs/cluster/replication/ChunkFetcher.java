@@ -1,0 +1,203 @@
+package io.keplerfs.cluster.replication;
+
+import com.google.common.collect.Sets;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads chunks from any node with a good copy: from this node, then from the owners, then from former owners and all other nodes, because
+ * ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
+ * except for {@link #fetch}.
+ *
+ * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
+ */
+public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff, Bandwidth bandwidth) {
+    /** A second owner is asked after this silence: several times what a healthy disk needs for 4 MB. */
+    private static final Duration HEDGE = Duration.ofMillis(400);
+
+    /**
+     * Reads {@code length} checked bytes of a chunk for a client.
+     *
+     * @param pin the file that the chunk is read for. Missing copies are restored under this reference
+     * @return a buffer that the caller releases. Fails with {@link UnavailableException} or {@link CorruptFileException}
+     */
+    public CompletableFuture<LentBuffer> fetch(
+            ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
+        Fetch fetch = new Fetch(chunk, pin, offset, length, verify, ownership);
+        loop.execute(fetch::askNext);
+        return fetch.result.thenApply(bytes -> {
+            bandwidth.foreground(length);
+            return bytes;
+        });
+    }
+
+    /**
+     * Reads a whole chunk and checks its hash, for a target that has reported the chunk as missing. Thread-safe.
+     *
+     * <p>Other nodes that lack the chunk get no hint here, because they have tasks of their own. If tasks were queued again,
+     * two that fail would reset each other's pauses. Only this node gets a hint if it lacks the chunk.
+     */
+    CompletableFuture<Copy> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
+        Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), true, ownership);
+        fetch.forCopyTo(target);
+        loop.execute(fetch::askNext);
+        return fetch.result.thenApply(bytes -> new Copy(fetch.source, bytes));
+    }
+
+    record Copy(NodeId source, LentBuffer bytes) {}
+
+    private final class Fetch {
+        private final ChunkRef chunk;
+        private final Pin pin;
+        private final int offset;
+        private final int length;
+        private final boolean verify;
+        private final Set<NodeId> owners = new LinkedHashSet<>();
+        private final Ownership ownership;
+        private final Queue<NodeId> candidates = new ArrayDeque<>();
+
+        /** Nodes that are candidates, have been, or never will be. */
+        private final Set<NodeId> considered = new HashSet<>();
+
+        private final List<NodeId> missingOn = new ArrayList<>();
+        private final List<NodeId> unreadableOn = new ArrayList<>();
+        private final List<String> failures = new ArrayList<>();
+        private final CompletableFuture<LentBuffer> result = new CompletableFuture<>();
+        private @Nullable NodeId copiedTo;
+        private volatile NodeId source = rpc.self();
+        private int asked;
+
+        Fetch(ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
+            this.chunk = chunk;
+            this.pin = pin;
+            this.offset = offset;
+            this.length = length;
+            this.verify = verify;
+            int partition = ownership.newest().ring().partitionOf(chunk.id());
+            owners.addAll(ownership.newest().ring().owners(partition));
+            this.ownership = ownership;
+            addReachable(List.of(rpc.self()));
+            addReachable(owners);
+            addReachable(ownership.current().ring().owners(partition));
+        }
+
+        void forCopyTo(NodeId target) {
+            copiedTo = target;
+            considered.add(target);
+            candidates.remove(target);
+            missingOn.add(target);
+        }
+
+        private void addReachable(Collection<NodeId> nodes) {
+            for (NodeId node : nodes) {
+                if (rpc.reachable(node) && considered.add(node)) {
+                    candidates.add(node);
+                }
+            }
+        }
+
+        /** Takes time in proportion to the cluster, so it waits until every reachable owner was asked. */
+        private void addAllOthers() {
+            Set<NodeId> members = ownership.allMembers();
+            List<NodeId> former = views.formerOwners(ownership.current().ring().partitionOf(chunk.id()));
+            addReachable(former.stream().filter(members::contains).toList());
+            addReachable(members);
+            for (NodeId node : Sets.union(Set.of(rpc.self()), ownership.allMembers())) {
+                boolean unreachable = considered.add(node);
+                if (unreachable && owners.contains(node)) {
+                    candidates.add(node);
+                } else if (unreachable) {
+                    failures.add(node + ": cannot be reached");
+                }
+            }
+        }
+
+        void askNext() {
+            if (candidates.isEmpty()) {
+                addAllOthers();
+            }
+            NodeId node = candidates.poll();
+            if (node == null || result.isDone()) {
+                failIfExhausted();
+                return;
+            }
+            asked++;
+            Loop.Timer hedge = loop.schedule(HEDGE, this::askNext);
+            loop.when(new ChunkClient(rpc).get(node, chunk.id(), offset, length, verify), (bytes, failure) -> {
+                hedge.cancel();
+                asked--;
+                if (bytes != null) {
+                    source = node;
+                    found(bytes);
+                } else {
+                    failed(node, failure);
+                }
+            });
+        }
+
+        private void found(LentBuffer bytes) {
+            if (result.complete(bytes)) {
+                List<NodeId> lacking = Stream.concat(missingOn.stream(), unreadableOn.stream())
+                        .filter(owners::contains)
+                        .toList();
+                // Owners that were not asked may have a copy. The node that has just answered has one, owner or not.
+                int left = Math.max(1, owners.size() - lacking.size());
+                List<NodeId> hinted = lacking.stream().filter(this::mayHint).toList();
+                handoff.hintUnlessQueueIsLong(
+                        chunk, pin, hinted, Priority.ofCopiesLeft(left, owners.size()), "read repair");
+            } else {
+                bytes.release();
+            }
+        }
+
+        private boolean mayHint(NodeId node) {
+            return copiedTo == null || (node.equals(rpc.self()) && !node.equals(copiedTo));
+        }
+
+        private void failed(NodeId node, @Nullable Throwable failure) {
+            if (failure instanceof UnreadableChunkException) {
+                unreadableOn.add(node);
+            }
+            if (failure instanceof MissingChunkException) {
+                missingOn.add(node);
+            } else {
+                failures.add(node + ": " + (failure == null ? "no answer" : failure.getMessage()));
+            }
+            askNext();
+        }
+
+        private void failIfExhausted() {
+            if (asked == 0 && !result.isDone()) {
+                String what = "chunk " + chunk.id() + " of " + pin.bucket() + "/" + pin.key();
+                result.completeExceptionally(
+                        failures.isEmpty()
+                                ? new CorruptFileException(
+                                        "no node has a good copy of " + what + ". Asked " + missingOn)
+                                : new UnavailableException(what + " cannot be read now: missing on " + missingOn
+                                        + ", no answer from " + failures));
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.keplerfs.cluster.replication;
+
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Message;
+
+/**
+ * The formats of the requests about chunks and uploads, and the codes in their answers.
+ *
+ * <pre>
+ * pin      u8 kind | chunk | uint size | bool new | pin                -> u8 1 have it, 0 send it, 2 the upload was released,
+ *                                                                            3 pinned, but there is no room for the bytes
+ * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
+ * put      u8 kind | chunk | bool new | pin if new  body: the bytes    -> u8 1 stored, 2 or 3 as above
+ * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing,
+ *                                                                            2 read error
+ * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
+ * confirm  u8 kind | list of uuid upload                               -> for each u8 0
+ * state    u8 kind | list of uuid upload                               -> for each u8 0 unknown, 1 confirmed, 2 released
+ * </pre>
+ *
+ * <p>New bytes belong to an upload that is still running. Others are copies of acknowledged chunks, for which more room is
+ * kept. The put of new bytes repeats their pin, so an owner that answers "send it" need not have recorded that pin.
+ */
+final class ChunkMessages {
+    static final int FOUND = 0;
+    static final int MISSING = 1;
+    static final int UNREADABLE = 2;
+    static final int NEEDED = 0;
+    static final int HAVE = 1;
+    static final int RELEASED = 2;
+    static final int NO_ROOM = 3;
+    static final int ALL_RELEASED = 0;
+    static final int MORE_LEFT = 1;
+
+    private ChunkMessages() {}
+
+    static Message code(int value) {
+        return new WireWriter().u8(value).toMessage();
+    }
+}

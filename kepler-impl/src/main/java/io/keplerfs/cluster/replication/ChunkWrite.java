@@ -1,0 +1,73 @@
+package io.keplerfs.cluster.replication;
+
+import io.keplerfs.Durability;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.values.NodeId;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Tracks one chunk on its way to its owners. Confined to the loop. */
+public final class ChunkWrite {
+    private final CompletableFuture<Void> durable = new CompletableFuture<>();
+    private final CompletableFuture<Void> awaited = new CompletableFuture<>();
+    private final CompletableFuture<Void> finished = new CompletableFuture<>();
+    private final Set<NodeId> lacking = new TreeSet<>();
+    private final Set<NodeId> acked = new TreeSet<>();
+
+    private final List<List<NodeId>> sets;
+    private final boolean all;
+
+    /** @param sets the chunk is durable on a majority of each of them, or on all their nodes */
+    ChunkWrite(List<List<NodeId>> owners, List<List<NodeId>> sets, Durability durability) {
+        owners.forEach(lacking::addAll);
+        this.sets = sets;
+        this.all = durability == Durability.ALL;
+    }
+
+    /** Completes when enough owners have the chunk on disk. Fails as unavailable if they cannot store it. */
+    public CompletableFuture<Void> durable() {
+        return durable;
+    }
+
+    /**
+     * Completes when the upload need not wait for this chunk any more: at the latest a moment after it is {@link #durable}. Slow
+     * owners may still read the buffer. Never fails.
+     */
+    public CompletableFuture<Void> awaited() {
+        return awaited;
+    }
+
+    /** Completes when the buffer is not read any more. Never fails. */
+    public CompletableFuture<Void> finished() {
+        return finished;
+    }
+
+    /** A copy of the owners that have the chunk. */
+    public Set<NodeId> acked() {
+        return Collections.unmodifiableSet(new TreeSet<>(acked));
+    }
+
+    /** A copy of the owners that have not acknowledged it yet. */
+    public Set<NodeId> lacking() {
+        return Collections.unmodifiableSet(new TreeSet<>(lacking));
+    }
+
+    void ack(NodeId node) {
+        lacking.remove(node);
+        acked.add(node);
+    }
+
+    /** Whether enough nodes have the chunk. */
+    boolean hasEnough() {
+        return wouldBeEnough(acked::contains);
+    }
+
+    boolean wouldBeEnough(Predicate<NodeId> has) {
+        return sets.stream()
+                .allMatch(set -> set.stream().filter(has).count() >= (all ? set.size() : Ring.majority(set.size())));
+    }
+}

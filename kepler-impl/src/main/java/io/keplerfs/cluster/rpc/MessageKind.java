@@ -1,0 +1,74 @@
+package io.keplerfs.cluster.rpc;
+
+import io.keplerfs.base.wire.WireWriter;
+
+/** The first byte of every request between nodes. A number is never reused. */
+public enum MessageKind {
+    /** Register: promise a ballot, tell the accepted value. */
+    PREPARE(1),
+    /** Register: accept a value. */
+    ACCEPT(2),
+    /** Register: tell what is accepted. */
+    QUERY(3),
+    /** Register: page of the keys in some shards. */
+    LIST(4),
+    /** Register: may these tombstones be removed, or remove them. */
+    TOMBSTONES(5),
+    /** Register: which registers of a bucket have you stamped since then. */
+    STAMPED(46),
+    /** View: here is mine, return yours. */
+    VIEW_OFFER(11),
+    /** View: page of registers for a new owner. */
+    SYNC_PULL(12),
+    /** Registers and chunks: compare what two owners hold, return what one lacks. */
+    COMPARE(15),
+    /** View: how much a draining node still has to hand over. */
+    DRAIN_PROGRESS(13),
+    /** Chunks: record references, return which bytes are missing. */
+    PIN(20),
+    /** Chunks: store these bytes. */
+    CHUNK_PUT(21),
+    /** Chunks: send these bytes. */
+    CHUNK_GET(22),
+    /** Chunks: release the references of these uploads. */
+    UNPIN(23),
+    /** Chunks: these uploads were committed. */
+    CONFIRM(24),
+    /** Chunks: return whether you know these uploads as committed or as released. */
+    UPLOAD_STATE(44),
+    /** Chunks: return why you keep this chunk, for the operator. */
+    EXPLAIN_CHUNK(40),
+    /** Chunks: return which references and copies of this upload you lack. */
+    AUDIT(45),
+    /** Chunks: record the references of many chunks that are stored already. */
+    PIN_STORED(33),
+    /** Return what this node holds, for the operator. */
+    STATUS(30),
+    /** Return or change the repair jobs of this node. */
+    REPAIR(31),
+    /** Return whether this node has all its copies and owes none. */
+    REDUNDANCY(32),
+    /** Return the disk, copies and traffic of this node, for people who watch the cluster. */
+    REPORT(34),
+    /** Chunks: return state, size and last check of your copies of these. */
+    CHUNK_COPIES(35),
+    /** Register: return the id of the version on your disk, for people. */
+    VERSION_HELD(36),
+    /** The new record of a bucket, for the cache of another node. */
+    BUCKET_CHANGED(37);
+
+    private final int code;
+
+    MessageKind(int code) {
+        this.code = code;
+    }
+
+    public int code() {
+        return code;
+    }
+
+    /** Begins the head of a request of this kind. */
+    public WireWriter request() {
+        return new WireWriter().u8(code);
+    }
+}

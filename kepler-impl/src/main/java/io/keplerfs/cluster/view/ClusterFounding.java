@@ -1,0 +1,306 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.Membership;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether this node founds a new cluster or joins an existing one. Confined to the loop, except where a method
+ * says otherwise.
+ *
+ * <ul>
+ *   <li>A node without seeds founds a cluster of its own.
+ *   <li>A node with seeds asks them, and joins the cluster of any that has one. If none has, one of the seeds founds it.
+ *       {@link FoundingVote} decides which. While a seed refuses this node, only a majority may found one, because the
+ *       seed may have a cluster already.
+ *   <li>If two clusters meet, an empty cluster of one node dissolves and its node joins the other. Clusters with data
+ *       are left to {@link ClusterMerge}.
+ * </ul>
+ *
+ * <p>See docs/internals/protocol.md#founding-a-cluster.
+ */
+public final class ClusterFounding {
+    /**
+     * Tells when this node founds a cluster.
+     *
+     * @param seeds {@code host:gossip_port} of the seeds, empty if the node needs none
+     * @param known returns what the membership knows of them, see {@link Membership#seeds}. Thread-safe
+     * @param expectedNodes number of nodes that must have met, 0 for a majority of the seeds
+     * @param foundAfter time after which silent seeds are no longer waited for, if no number is expected
+     * @param obstacle why this node may only join a cluster, if so
+     */
+    public record Rules(
+            List<String> seeds,
+            Supplier<List<Membership.Seed>> known,
+            int expectedNodes,
+            Duration foundAfter,
+            Optional<String> obstacle) {}
+
+    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+    /** Members let a new node into their view within seconds. */
+    private static final Duration VIEW_WITHIN = Duration.ofSeconds(30);
+
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterFounding.class);
+
+    private final Loop loop;
+    private final Store store;
+    private final Views views;
+    private final ViewMember self;
+    private final int replication;
+    private final Rules rules;
+    private final Runnable cardChanged;
+    private final FoundingVote vote;
+
+    private volatile boolean hasData;
+    private volatile String progress = "";
+    /** The member at which this node has met its cluster. Null if it founded the cluster, or has restarted since. */
+    private volatile @Nullable NodeId metAt;
+    /** When this node last began to look for a cluster or to wait for the view of one, or was last refused by a seed. */
+    private long waitingSinceNanos;
+
+    /** @param cardChanged runs when the result of {@link #card} changes. Must not block */
+    public ClusterFounding(
+            Loop loop, Store store, Views views, ViewMember self, int replication, Rules rules, Runnable cardChanged) {
+
+        this.loop = loop;
+        this.store = store;
+        this.views = views;
+        this.self = self;
+        this.replication = replication;
+        this.rules = rules;
+        this.cardChanged = cardChanged;
+        this.vote = new FoundingVote(loop, self.id());
+    }
+
+    /** Starts to found or to look for a cluster. Call it on the loop, once, after {@link Views#load}. */
+    public void start() {
+        views.onChange(ownership -> cardChanged.run());
+        watchForData();
+        waitingSinceNanos = loop.nanoTime();
+        look();
+    }
+
+    private void look() {
+        loop.schedule(LOOK_EVERY, this::look);
+        if (views.isChangingCluster() || views.newest().isPresent()) {
+            return;
+        }
+        Optional<UUID> joining = views.clusterId();
+        if (joining.isEmpty()) {
+            elect();
+        } else if (hasWaited(VIEW_WITHIN)) {
+            waitingSinceNanos = loop.nanoTime();
+            loop.when(viewToJoin(ANSWER_WITHIN), (view, failure) -> {
+                if (view == null || view.isEmpty()) {
+                    giveUp(joining.get());
+                }
+            });
+        }
+    }
+
+    /** Looks for another cluster. As long as a member confirms this one, other new nodes must not found a second one. */
+    private void giveUp(UUID joining) {
+        if (views.newest().isEmpty() && views.clusterId().equals(Optional.of(joining)) && !views.isChangingCluster()) {
+            log.warn("no view of cluster {} within {}, so this node looks for another one", joining, VIEW_WITHIN);
+            change(Optional.empty(), () -> {});
+        }
+    }
+
+    /**
+     * Asks the member at which this node has met its cluster for the view. Empty if the member does not answer or is in
+     * another cluster, and if this node has met none. Thread-safe.
+     */
+    public CompletableFuture<Optional<View>> viewToJoin(Duration timeout) {
+        UUID joining = views.clusterId().orElse(null);
+        NodeId member = metAt;
+        if (joining == null || member == null) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return views.gossip()
+                .ask(member, timeout)
+                .thenApply(told -> Optional.ofNullable(told.ownership())
+                        .map(Ownership::newest)
+                        .filter(view -> view.clusterId().equals(joining)))
+                .exceptionally(silent -> Optional.empty());
+    }
+
+    private boolean hasWaited(Duration time) {
+        return loop.nanoTime() - waitingSinceNanos >= time.toNanos();
+    }
+
+    private void elect() {
+        if (rules.obstacle().isPresent()) {
+            progress = "waiting for a seed with a cluster and the same secret. This node founds none, because "
+                    + rules.obstacle().get();
+            return;
+        }
+        if (rules.seeds().isEmpty() && rules.expectedNodes() <= 1) {
+            found();
+            return;
+        }
+        List<Membership.Seed> seeds = rules.known().get();
+        boolean mayFound = rules.seeds().isEmpty() || seeds.stream().anyMatch(this::isSelf);
+        if (vote.revise(mayFound)) {
+            cardChanged.run();
+        }
+        String refusing = addresses(seeds, Membership.Seed::refuses);
+        String silent = addresses(seeds, seed -> seed.node().isEmpty());
+        if (!refusing.isEmpty()) {
+            waitingSinceNanos = loop.nanoTime();
+            progress = "refused by " + refusing + ", because the cluster secret or the version there is another one. "
+                    + "Set the same CLUSTER_SECRET on all nodes";
+        } else {
+            progress = (mayFound ? progress(seeds) : "not a member of a cluster yet: waiting for the seeds")
+                    + (silent.isEmpty() ? "" : ". No answer from " + silent);
+        }
+        if (vote.isCandidate() && isElected(seeds)) {
+            if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
+                log.warn(
+                        "this node founds a cluster without the seeds {}, which have not answered for {} s. If they "
+                                + "have a cluster, stop this node and correct SEEDS",
+                        silent,
+                        rules.foundAfter().toSeconds());
+            }
+            found();
+        }
+    }
+
+    private static String addresses(List<Membership.Seed> seeds, Predicate<Membership.Seed> which) {
+        return seeds.stream().filter(which).map(Membership.Seed::address).collect(Collectors.joining(", "));
+    }
+
+    private boolean isSelf(Membership.Seed seed) {
+        return seed.node().equals(Optional.of(self.id()));
+    }
+
+    /** A name may get the addresses of other nodes later. A configured IP address says that this node is the only seed. */
+    private boolean isAloneBehindName(List<Membership.Seed> seeds) {
+        return seeds.stream().allMatch(seed -> isSelf(seed) && !rules.seeds().contains(seed.address()));
+    }
+
+    private boolean isElected(List<Membership.Seed> seeds) {
+        if (rules.expectedNodes() > 0) {
+            return vote.votes() >= rules.expectedNodes();
+        }
+        return (vote.hasMajorityOf(seeds) && !isAloneBehindName(seeds))
+                || (hasWaited(rules.foundAfter()) && vote.votes() == vote.voters());
+    }
+
+    private String progress(List<Membership.Seed> seeds) {
+        boolean counted = rules.expectedNodes() > 0;
+        long all = counted ? rules.expectedNodes() : seeds.size();
+        long met = counted
+                ? vote.voters()
+                : seeds.stream().filter(seed -> seed.node().isPresent()).count();
+        if (met < all) {
+            return "waiting for " + (all - met) + " of " + all + " nodes to found the cluster";
+        }
+        return !counted && isAloneBehindName(seeds)
+                ? "waiting for other nodes, because " + String.join(", ", rules.seeds())
+                        + " has only the address of this one. "
+                        + "It founds a cluster alone after "
+                        + rules.foundAfter().toSeconds()
+                        + " s, or at once with EXPECTED_NODES=1"
+                : "all " + all + " nodes have met, and one of them is about to found the cluster";
+    }
+
+    /** Tells operators what a node without a cluster waits for. Empty before it looks for one. Thread-safe. */
+    public String progress() {
+        return views.clusterId().isEmpty() ? progress : "";
+    }
+
+    private void found() {
+        UUID id = new UUID(loop.random().nextLong(), loop.random().nextLong());
+        log.info("founding cluster {} with replication factor {}", id, replication);
+        views.found(id, self, replication);
+        waitingSinceNanos = loop.nanoTime();
+        cardChanged.run();
+    }
+
+    /** Returns what this node tells other nodes about its cluster. Thread-safe. */
+    public ClusterCard card() {
+        return views.ownership()
+                .map(ownership -> new ClusterCard(
+                        views.clusterId(),
+                        ownership.newest().members().size(),
+                        hasData,
+                        ownership.current().replication(),
+                        Optional.empty()))
+                .orElseGet(() -> new ClusterCard(views.clusterId(), 0, hasData, replication, vote.choice()));
+    }
+
+    /** Is told about a node of another cluster or of none. Call it on the loop. */
+    public void met(MemberInfo other, ClusterCard theirs) {
+        UUID theirId = theirs.clusterId().orElse(null);
+        UUID myId = views.clusterId().orElse(null);
+        if (myId == null) {
+            vote.hear(other.id(), theirs);
+        }
+        if (theirId == null || theirId.equals(myId) || views.isChangingCluster()) {
+            return;
+        }
+        // A view that is not stored yet counts. Otherwise two new clusters could dissolve into each other.
+        Set<NodeId> members = views.newest().map(Ownership::allMembers).orElse(Set.of());
+        // Members that this node knows may have let it in already, and wait for it.
+        boolean iAmEmpty = !hasData && Set.of(self.id()).containsAll(members);
+        boolean theyAreEmpty = !theirs.hasData() && theirs.members() <= 1;
+        if (iAmEmpty && theirs.members() > 0 && (members.isEmpty() || !theyAreEmpty || isBelow(theirId, myId))) {
+            join(theirId, other, theirs);
+        }
+    }
+
+    private static boolean isBelow(UUID theirId, @Nullable UUID myId) {
+        return myId == null || theirId.compareTo(myId) < 0;
+    }
+
+    private void join(UUID theirId, MemberInfo other, ClusterCard theirs) {
+        if (theirs.replicationFactor() != replication) {
+            log.warn(
+                    "cluster {} keeps {} copies, so the replication factor {} configured here is ignored",
+                    theirId,
+                    theirs.replicationFactor(),
+                    replication);
+        }
+        change(Optional.of(theirId), () -> {
+            metAt = other.id();
+            log.info("joining cluster {}, met at {}", theirId, other.label());
+        });
+    }
+
+    private void change(Optional<UUID> cluster, Runnable whenDone) {
+        views.changeCluster(cluster, done -> {
+            if (done) {
+                waitingSinceNanos = loop.nanoTime();
+                whenDone.run();
+                cardChanged.run();
+            }
+        });
+    }
+
+    /** Only informs other nodes. A transaction decides whether this node may dissolve its cluster. */
+    private void watchForData() {
+        loop.when(store.read(tables -> !tables.hasNoRegisters()), (data, failure) -> {
+            hasData = Boolean.TRUE.equals(data);
+            if (!hasData) {
+                loop.schedule(Duration.ofSeconds(1), this::watchForData);
+            }
+        });
+    }
+}

@@ -1,0 +1,112 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.MemberInfo;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes two clusters with data one, after they were founded apart and have met. The smaller one joins the larger one.
+ * Confined to the loop.
+ *
+ * <p>The members of a cluster agree on this as on any other view: the next view of the smaller cluster is the present view
+ * of the larger one. That view must have a higher epoch, and the larger cluster must have agreed on it since both have met.
+ * So it still has a majority. Each cluster raises its own epoch above that of the other one until this is true. Epochs only
+ * rise, so clusters never join each other in a circle, even if they disagree about their sizes. See
+ * docs/internals/protocol.md#merging-clusters.
+ */
+public final class ClusterMerge {
+    private static final Duration AGREE_TIMEOUT = Duration.ofSeconds(10);
+    /**
+     * The time of the joined cluster would jump by the difference, and end uploads, conflicts and deleted files early.
+     * Uploads may take a day.
+     */
+    private static final Duration MOST_AHEAD = Duration.ofHours(6);
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterMerge.class);
+
+    private final Loop loop;
+    private final Views views;
+    private final ViewProposer proposer;
+    /** The epochs at which this node has met other clusters. */
+    private final Map<UUID, Long> epochsWhenMet = new HashMap<>();
+
+    private final Set<UUID> warnedOf = new HashSet<>();
+    private boolean busy;
+
+    public ClusterMerge(Loop loop, Views views, ViewProposer proposer) {
+        this.loop = loop;
+        this.views = views;
+        this.proposer = proposer;
+    }
+
+    /** Is told about a node of another cluster, again and again while there are two. Call it on the loop. */
+    public void met(MemberInfo other, ClusterCard ours, ClusterCard theirs) {
+        boolean bothHaveData = ours.members() > 0 && ours.hasData() && theirs.members() > 0 && theirs.hasData();
+        if (!busy && bothHaveData) {
+            busy = true;
+            loop.when(views.gossip().learnFrom(other.id()), (known, failure) -> {
+                busy = false;
+                Ownership there = known == null ? null : known.ownership();
+                if (there != null && !there.hasEnded()) {
+                    compare(there.current(), known.clusterMillis());
+                }
+            });
+        }
+    }
+
+    private void compare(View theirs, long theirMillis) {
+        View ours = views.ownership().map(Ownership::newest).orElse(theirs);
+        UUID cluster = ours.clusterId();
+        if (cluster.equals(theirs.clusterId())) {
+            return;
+        }
+        boolean weStay = staysBeside(ours, theirs);
+        if (!weStay && loop.time().millis() - theirMillis > MOST_AHEAD.toMillis()) {
+            warn(theirs);
+            return;
+        }
+        boolean haveMajority = theirs.epoch() > epochsWhenMet.computeIfAbsent(theirs.clusterId(), id -> theirs.epoch());
+        if (weStay ? !ours.canFollow(theirs) : !haveMajority && theirs.canFollow(ours)) {
+            agree(current -> current.clusterId().equals(cluster) && !current.canFollow(theirs)
+                    ? current.raisedAbove(theirs)
+                    : current);
+        } else if (!weStay && theirs.canFollow(ours)) {
+            log.info("{} of cluster {} is larger, so this cluster joins it", theirs, theirs.clusterId());
+            agree(current -> current.clusterId().equals(cluster) && theirs.canFollow(current) ? theirs : current);
+        }
+    }
+
+    private void warn(View theirs) {
+        if (warnedOf.add(theirs.clusterId())) {
+            log.warn(
+                    "cluster {} is larger, but this cluster does not join it: its time is more than {} hours ahead, because "
+                            + "its founder had a wrong clock. Copy its files, and start its nodes with empty directories",
+                    theirs.clusterId(),
+                    MOST_AHEAD.toHours());
+        }
+    }
+
+    /** Whether the other cluster has fewer members. The ids decide between clusters of the same size. */
+    private static boolean staysBeside(View ours, View theirs) {
+        int bySize = Integer.compare(ours.members().size(), theirs.members().size());
+        return bySize != 0 ? bySize > 0 : ours.clusterId().compareTo(theirs.clusterId()) < 0;
+    }
+
+    private void agree(ViewProposer.ViewEdit edit) {
+        busy = true;
+        loop.when(proposer.request(AGREE_TIMEOUT, edit), (agreed, failure) -> {
+            busy = false;
+            if (failure != null) {
+                log.info("two clusters have met and stay apart for now: {}", failure.getMessage());
+            }
+        });
+    }
+}

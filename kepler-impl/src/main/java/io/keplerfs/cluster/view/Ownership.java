@@ -1,0 +1,222 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.values.NodeId;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The current view, the view that ownership moves to (if any), and the members that are ready for it. Immutable. Nodes
+ * combine what they know with {@link #merge}. See docs/internals/protocol.md#stages.
+ *
+ * <pre>
+ * view current | bool moving | [ view next ] | list of uuid synced, ascending
+ * </pre>
+ *
+ * @param synced while ownership moves, the members that have merged the registers they will own
+ */
+public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
+    public Ownership {
+        synced = Set.copyOf(synced);
+    }
+
+    static Ownership settled(View view) {
+        return new Ownership(view, Optional.empty(), Set.of());
+    }
+
+    /**
+     * How far the epoch jumps when a view is forced. This is more than the lost majority can have decided in the
+     * meantime.
+     */
+    static final long FORCED_JUMP = 1_000;
+
+    /**
+     * Starts a new history, because the majority that would have to agree is lost for good. Ownership moves from a
+     * bridge of the survivors to a view of the same survivors. In the bridge all survivors must agree, and each new
+     * owner merges from all of them. See docs/internals/protocol.md#forced-views.
+     */
+    Ownership forced(List<ViewMember> survivors) {
+        View bridge = newest().bridge(newest().epoch() + FORCED_JUMP, survivors);
+        return settled(bridge).movingTo(bridge.successor(survivors));
+    }
+
+    Ownership movingTo(View decided) {
+        return new Ownership(current, Optional.of(decided), Set.of());
+    }
+
+    Ownership withSynced(Collection<NodeId> nodes) {
+        Set<NodeId> more = new HashSet<>(synced);
+        more.addAll(nodes);
+        return new Ownership(current, next, more).settleIfComplete();
+    }
+
+    /**
+     * Whether this cluster has agreed to join another one. The next view is then a view of that cluster, with a higher
+     * epoch. See docs/internals/protocol.md#merging-clusters.
+     */
+    boolean hasEnded() {
+        return next.filter(view -> !view.clusterId().equals(current.clusterId()))
+                .isPresent();
+    }
+
+    /** Rises when a view is decided, and again when it is settled. */
+    public long stage() {
+        return 2 * current.epoch() + (next.isPresent() ? 1 : 0);
+    }
+
+    /** See {@link View#lineage}. */
+    long lineage() {
+        return current.lineage();
+    }
+
+    /** The newest view, which decides where new data goes. */
+    public View newest() {
+        return next.orElse(current);
+    }
+
+    /**
+     * The view whose owners read the registers of a majority of the present ones. When a cluster ends, these are the same
+     * nodes. So they hand over the newest versions to the other cluster, and no others.
+     */
+    View readers() {
+        return hasEnded() ? current : newest();
+    }
+
+    /** The owner sets of a partition. A majority is needed in each. */
+    public List<List<NodeId>> ownerSets(int partition) {
+        List<List<NodeId>> old = current.ownerSets(partition);
+        return next.isEmpty()
+                ? old
+                : Stream.concat(old.stream(), next.get().ownerSets(partition).stream())
+                        .toList();
+    }
+
+    /** Share of the partitions that can be written while only these nodes answer, 0 to 1. */
+    public double writableShare(Set<NodeId> answering) {
+        if (answering.containsAll(allMembers())) {
+            return 1;
+        }
+        Ring after = next.orElse(current).ring();
+        int writable = 0;
+        for (int first = 0, end; first < current.ring().partitions(); first = end) {
+            end = Math.min(current.ring().rangeEnd(first), after.rangeEnd(first));
+            if (ownerSets(first).stream().allMatch(owners -> isMajority(owners, answering::contains))) {
+                writable += end - first;
+            }
+        }
+        return (double) writable / current.ring().partitions();
+    }
+
+    static boolean isMajority(List<NodeId> nodes, Predicate<NodeId> which) {
+        return nodes.stream().filter(which).count() >= Ring.majority(nodes.size());
+    }
+
+    IntStream partitions() {
+        return IntStream.range(0, current.ring().partitions());
+    }
+
+    /** The first partition of each range that has registers to move. The others of the range have the same old and new owners. */
+    IntStream changedRanges() {
+        Ring before = current.ring();
+        Ring after = readers().ring();
+        return IntStream.iterate(
+                        0, at -> at < before.partitions(), at -> Math.min(before.rangeEnd(at), after.rangeEnd(at)))
+                .filter(this::changes);
+    }
+
+    /** Finds a member in the newest view, or else in the current one. */
+    public Optional<ViewMember> member(NodeId node) {
+        return newest().member(node).or(() -> current.member(node));
+    }
+
+    public boolean owns(NodeId node, int partition) {
+        return current.ring().owners(partition).contains(node)
+                || (next.isPresent() && next.get().ring().owners(partition).contains(node));
+    }
+
+    /** All members of the current view and of the next one. */
+    public Set<NodeId> allMembers() {
+        Set<NodeId> all = new LinkedHashSet<>(current.ids());
+        next.ifPresent(view -> all.addAll(view.ids()));
+        return all;
+    }
+
+    /**
+     * Combines the knowledge of two nodes. The later history wins, then the later stage. In the same stage the ready
+     * members are united.
+     */
+    Ownership merge(Ownership other) {
+        if (lineage() != other.lineage()) {
+            return lineage() > other.lineage() ? this : other;
+        }
+        if (stage() != other.stage()) {
+            return stage() > other.stage() ? this : other;
+        }
+        return withSynced(other.synced);
+    }
+
+    /**
+     * Settles the next view once the new owners of every partition have its registers. This stays true from then
+     * on, so any node that sees it can declare the view settled.
+     */
+    private Ownership settleIfComplete() {
+        return next.isEmpty() || hasEnded() || !isSynced() ? this : settled(next.get());
+    }
+
+    /** Whether the new owners of every partition have its registers. */
+    boolean isSynced() {
+        return changedRanges().allMatch(this::isSynced);
+    }
+
+    /** Whether a majority of the new owners of this partition has all that a majority of the old ones had. */
+    boolean isSynced(int partition) {
+        return isMajority(readers().ring().owners(partition), synced::contains)
+                || newcomersSuffice(partition, synced::contains);
+    }
+
+    /**
+     * Whether all nodes that gain the partition are ready, and the owners that stay need not merge. A write may have missed a
+     * minority of the old owners. Even if all of these stay, the other new owners must be a majority.
+     */
+    boolean newcomersSuffice(int partition, Predicate<NodeId> ready) {
+        List<NodeId> before = current.ring().owners(partition);
+        List<NodeId> after = readers().ring().owners(partition);
+        int mayLack = before.size() - Ring.majority(before.size());
+        return !allOwnersMerge()
+                && after.size() - mayLack >= Ring.majority(after.size())
+                && after.stream().allMatch(owner -> before.contains(owner) || ready.test(owner));
+    }
+
+    /** Whether the partition has registers to move. It runs for every partition on all news, so it compares lists. */
+    boolean changes(int partition) {
+        List<NodeId> before = current.ring().owners(partition);
+        List<NodeId> after = readers().ring().owners(partition);
+        return allOwnersMerge() || before.size() != after.size() || !before.containsAll(after);
+    }
+
+    private boolean allOwnersMerge() {
+        return next.isPresent() && (hasEnded() || current.isBridge());
+    }
+
+    List<NodeId> syncedInOrder() {
+        return synced.stream().sorted().toList();
+    }
+
+    void write(WireWriter out) {
+        current.write(out);
+        out.optional(next, (writer, view) -> view.write(writer)).list(syncedInOrder(), WireWriter::node);
+    }
+
+    static Ownership read(WireReader in) {
+        return new Ownership(View.read(in), in.optional(View::read), Set.copyOf(in.list(WireReader::node)));
+    }
+}

@@ -1,0 +1,154 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps what a node knows of views in its store, and tells in which stage the node answers as an owner. Thread-safe.
+ *
+ * <p>A node that becomes an owner again may have registers of the earlier ownership. In the meantime a file may have been
+ * deleted and its tombstone removed, and the old row would bring the file back. So the node sets such registers aside, page
+ * by page, and enters the stage with the last page. See docs/internals/protocol.md#members-that-return.
+ *
+ * <ul>
+ *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From
+ *       the first page on it answers in no earlier stage, not even after a restart.
+ *   <li>Any other node sets aside the registers of the partitions that it gains. Its present stage needs none of them.
+ * </ul>
+ */
+final class StoredOwnership {
+    /** The stage of a node that answers no request, because it knows no view or is between two stages. */
+    private static final long NO_STAGE = 0;
+
+    private static final String OWNERSHIP = "ownership";
+    private static final String CLUSTER = "cluster";
+    private static final String MEMBER_SINCE = "member since";
+    private static final String LOWEST_STAGE = "lowest stage";
+    private static final Logger log = LoggerFactory.getLogger(StoredOwnership.class);
+
+    private final NodeId self;
+
+    private volatile long openStage = NO_STAGE;
+    /** This node may have set aside registers that it owns in stages below this one. */
+    private volatile long lowestStage;
+
+    StoredOwnership(NodeId self) {
+        this.self = self;
+    }
+
+    /** Reads what was stored before the restart, and answers in its stage. */
+    Optional<Ownership> load(Store.Snapshot tables) {
+        lowestStage = setting(tables, LOWEST_STAGE).map(WireReader::int64).orElse(0L);
+        Optional<Ownership> stored = setting(tables, OWNERSHIP).map(Ownership::read);
+        stored.ifPresent(this::open);
+        return stored;
+    }
+
+    static Optional<UUID> cluster(Store.Snapshot tables) {
+        return setting(tables, CLUSTER).map(WireReader::uuid);
+    }
+
+    /** Returns the epoch in which the membership began that the registers belong to. 0 if there was none. */
+    static long memberSince(Store.Snapshot tables) {
+        return setting(tables, MEMBER_SINCE).map(WireReader::int64).orElse(0L);
+    }
+
+    private static Optional<WireReader> setting(Store.Snapshot tables, String name) {
+        return tables.setting(name).filter(bytes -> bytes.length > 0).map(WireReader::new);
+    }
+
+    /** Returns the stage whose requests this node answers. */
+    long openStage() {
+        return openStage;
+    }
+
+    /** Answers in the stage of this ownership, which must be the last one that has become durable. */
+    void open(Ownership durable) {
+        openStage = durable.stage() < lowestStage ? NO_STAGE : durable.stage();
+    }
+
+    /**
+     * Sets one page of old registers aside, and stores the ownership if it was the last. If that changes the stage, later
+     * transactions see no stage until {@link #open}, because the commit may still fail.
+     *
+     * @param cursor what the call before has returned for this ownership, null at the start
+     * @return the cursor for the next call, empty if the ownership is stored
+     */
+    Optional<RegisterKey> enter(
+            Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
+        if (before == null || before.stage() != after.stage()) {
+            Optional<ViewMember> me = after.member(self);
+            Optional<RegisterKey> next = me.flatMap(member -> outdated(tables, member, before, after))
+                    .flatMap(partitions -> setAside(tables, after, partitions, cursor));
+            if (next.isPresent()) {
+                return next;
+            }
+            me.ifPresent(member -> putLong(tables, MEMBER_SINCE, member.joinedEpoch()));
+            openStage = NO_STAGE;
+        }
+        WireWriter out = new WireWriter();
+        after.write(out);
+        tables.putSetting(OWNERSHIP, out.toBytes());
+        // Stored together with the view. A founder that knew only its cluster would wait for ever for a view.
+        putCluster(tables, Optional.of(after.current().clusterId()));
+        return Optional.empty();
+    }
+
+    /** Returns the partitions whose registers must go, and stops answering if this node owns some of them now. */
+    private Optional<IntPredicate> outdated(
+            Store.Transaction tables, ViewMember me, @Nullable Ownership before, Ownership after) {
+        long since = memberSince(tables);
+        if (since != 0 && since != me.joinedEpoch()) {
+            long lowest = Math.max(lowestStage, after.stage());
+            openStage = NO_STAGE;
+            lowestStage = lowest;
+            putLong(tables, LOWEST_STAGE, lowest);
+            return Optional.of(partition -> true);
+        }
+        return Optional.ofNullable(before)
+                .<IntPredicate>map(old -> partition -> after.owns(self, partition) && !old.owns(self, partition))
+                .filter(gained -> after.partitions().anyMatch(gained));
+    }
+
+    /** Sets aside one page of the registers in these partitions. Returns the next cursor, empty after the last page. */
+    static Optional<RegisterKey> setAside(
+            Store.Transaction tables, Ownership ownership, IntPredicate partitions, @Nullable RegisterKey cursor) {
+        ShardPage page = ShardPage.read(tables, cursor, ownership.newest().ring(), partitions);
+        if (cursor == null && !page.rows().isEmpty()) {
+            log.info("stage {}: setting aside the registers of an earlier ownership", ownership.stage());
+        }
+        page.rows().forEach(row -> tables.setAsideRegister(row.key()));
+        return page.next();
+    }
+
+    /** Forgets the own cluster for another one, or for none. False if the store has registers. */
+    boolean dissolve(Store.Transaction tables, Optional<UUID> otherCluster) {
+        if (!tables.hasNoRegisters()) {
+            return false;
+        }
+        openStage = NO_STAGE;
+        lowestStage = 0;
+        putLong(tables, LOWEST_STAGE, 0);
+        tables.putSetting(OWNERSHIP, new byte[0]);
+        putCluster(tables, otherCluster);
+        return true;
+    }
+
+    private static void putCluster(Store.Transaction tables, Optional<UUID> cluster) {
+        tables.putSetting(
+                CLUSTER, cluster.map(id -> new WireWriter().uuid(id).toBytes()).orElse(new byte[0]));
+    }
+
+    private static void putLong(Store.Transaction tables, String name, long value) {
+        tables.putSetting(name, new WireWriter().int64(value).toBytes());
+    }
+}

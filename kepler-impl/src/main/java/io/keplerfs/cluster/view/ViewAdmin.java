@@ -1,0 +1,230 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes the view on request of an operator: drains, evicts or forces. Thread-safe. */
+public record ViewAdmin(
+        Loop loop,
+        Rpc rpc,
+        Views views,
+        ViewProposer proposer,
+        Supplier<List<MemberInfo>> membership,
+        ViewPolicy policy) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Logger log = LoggerFactory.getLogger(ViewAdmin.class);
+
+    /**
+     * Makes a member give up its ownership, so that it can be removed once the other owners have all its data.
+     * Completes when the view is agreed. Refused if too few owners would remain.
+     */
+    public CompletableFuture<View> drain(NodeId node) {
+        Objects.requireNonNull(node, "node");
+        return proposer.request(TIMEOUT, current -> {
+            if (current.departed().contains(node) && !current.has(node)) {
+                return current;
+            }
+            ViewMember member = required(current, node);
+            requireEnoughWithout(member, current, "drained");
+            return current.successor(draining(current, node, true));
+        });
+    }
+
+    /**
+     * Lets this node join again if it was drained and removed before it was stopped. Starting it again is the request. Call it
+     * on the loop, once.
+     */
+    public void rejoin() {
+        boolean removed = views.ownership()
+                .filter(known -> known.newest().departed().contains(rpc.self()))
+                .isPresent();
+        if (removed) {
+            loop.when(cancelDrain(rpc.self()), (agreed, failure) -> {
+                if (failure != null) {
+                    log.debug("not a member again yet: {}", failure.toString());
+                    rejoin();
+                }
+            });
+        }
+    }
+
+    /** Makes a draining member an owner again, or lets a removed member join again. Completes when the view is agreed. */
+    public CompletableFuture<View> cancelDrain(NodeId node) {
+        Objects.requireNonNull(node, "node");
+        return proposer.request(TIMEOUT, current -> {
+            List<NodeId> departed = new ArrayList<>(current.departed());
+            departed.removeIf(node::equals);
+            return current.successor(draining(current, node, false), departed);
+        });
+    }
+
+    /**
+     * Removes a drained member after it has handed over everything to the owners of the view. The member itself calls
+     * this. Completes when the view is agreed. Also completes if there is another view by now, whose owners the member
+     * must ask again.
+     */
+    public CompletableFuture<View> removeDrained(NodeId node, View verified) {
+        return proposer.request(TIMEOUT, current -> {
+            if (!current.isDraining(node) || current.epoch() != verified.epoch()) {
+                return current;
+            }
+            List<NodeId> departed = new ArrayList<>(current.departed());
+            departed.add(node);
+            return current.successor(without(current, node), departed);
+        });
+    }
+
+    /**
+     * Removes a dead member now instead of later. Completes when the view is agreed. Refused if the member is alive or
+     * suspected, or if too few owners would remain.
+     */
+    public CompletableFuture<View> evict(NodeId node) {
+        Objects.requireNonNull(node, "node");
+        return proposer.request(TIMEOUT, current -> current.has(node) ? evicted(current, node) : current);
+    }
+
+    private View evicted(View current, NodeId node) throws PreconditionFailedException {
+        ViewMember member = required(current, node);
+        if (node.equals(rpc.self()) || !isDead(node)) {
+            throw new PreconditionFailedException("node " + member.label() + " (" + node + ") is not dead"
+                    + (hasReplaced(member, current)
+                            ? ". It has taken the place of the dead node of that name, which needs no eviction"
+                            : ". Drain it to remove a live node, or stop it and wait until it counts as dead"));
+        }
+        requireEnoughWithout(member, current, "evicted");
+        return current.successor(without(current, node));
+    }
+
+    private boolean hasReplaced(ViewMember member, View current) {
+        return membership.get().stream()
+                .anyMatch(other ->
+                        other.label().equals(member.label()) && !current.has(other.id()) && NextView.isDead(other));
+    }
+
+    private void requireEnoughWithout(ViewMember member, View current, String change)
+            throws PreconditionFailedException {
+        if (current.owners().equals(List.of(member.id()))) {
+            throw new PreconditionFailedException("node " + member.label() + " cannot be " + change
+                    + ": it is the only node that owns data. Add a node first");
+        }
+        if (!policy.allowsWithout(member.id(), current)) {
+            throw new PreconditionFailedException("node " + member.label() + " cannot be " + change + ": "
+                    + (current.owners().size() - 1) + " owners would remain for " + current.replication()
+                    + " copies. Add a node first, or allow fewer copies with MINIMUM_OWNERS (minimumOwners)");
+        }
+    }
+
+    /**
+     * Continues without a majority that is lost for good, with a new view of the survivors. No other node has to agree.
+     * Everything that only the lost nodes had is lost, acknowledged writes included. Completes when this node has
+     * entered the new view.
+     *
+     * <p>Refused unless all survivors answer, this node is one of them, and every live member is one of them. Also
+     * refused if the survivors still have a majority of the voters and of every owner set.
+     */
+    public CompletableFuture<View> force(List<NodeId> survivors) {
+        Set<NodeId> named = new LinkedHashSet<>(survivors);
+        List<NodeId> others =
+                named.stream().filter(id -> !id.equals(rpc.self())).toList();
+        return Futures.all(others, views.gossip()::learnFrom)
+                .exceptionallyCompose(Futures.translate(
+                        Exception.class,
+                        silent -> new PreconditionFailedException(
+                                "not every survivor answers: " + silent.getMessage() + ". Name only nodes that run")))
+                .thenComposeAsync(learnt -> forceNow(named), loop::execute);
+    }
+
+    private CompletableFuture<View> forceNow(Set<NodeId> named) {
+        try {
+            Ownership known = views.newest()
+                    .filter(newest -> !newest.hasEnded())
+                    .orElseThrow(() ->
+                            new PreconditionFailedException("this node knows no view yet, so it cannot force one"));
+            checkForce(known, named);
+            List<ViewMember> survivors = named.stream()
+                    .map(known::member)
+                    .flatMap(Optional::stream)
+                    .map(member -> member.withDraining(false))
+                    .toList();
+            log.warn(
+                    "forcing a view of {} to replace {}",
+                    survivors.stream().map(ViewMember::label).toList(),
+                    known.newest());
+            views.force(survivors);
+            return views.await(now -> now.lineage() > known.lineage(), TIMEOUT)
+                    .thenCompose(entered -> entered.isPresent()
+                            ? CompletableFuture.completedFuture(entered.get().newest())
+                            : CompletableFuture.failedFuture(new UnavailableException(
+                                    "the forced view could not be stored. Check the disk of this node")));
+        } catch (PreconditionFailedException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+
+    private void checkForce(Ownership known, Set<NodeId> named) throws PreconditionFailedException {
+        if (!named.contains(rpc.self())) {
+            throw new PreconditionFailedException(
+                    "a view can only be forced on one of its survivors, but this node is not named");
+        }
+        for (NodeId id : named) {
+            if (known.member(id).isEmpty()) {
+                throw new PreconditionFailedException("node " + id + " is not a member of " + known.newest());
+            }
+        }
+        for (NodeId id : known.allMembers()) {
+            if (!named.contains(id) && !isDead(id)) {
+                throw new PreconditionFailedException(
+                        "node " + id + " is not dead and not named. Name it, or stop it if its data may be lost");
+            }
+        }
+        if (!isMajorityLost(known, named)) {
+            throw new PreconditionFailedException(
+                    "A forced view is not needed: the survivors still form a majority. Evict the dead nodes instead: "
+                            + "kepler evict <node>.");
+        }
+    }
+
+    private static boolean isMajorityLost(Ownership known, Set<NodeId> named) {
+        List<NodeId> voters = known.current().ring().voters(Ring.MAX_VOTERS);
+        return !Ownership.isMajority(voters, named::contains) || known.writableShare(named) < 1;
+    }
+
+    private boolean isDead(NodeId node) {
+        return membership.get().stream().filter(info -> info.id().equals(node)).allMatch(NextView::isDead);
+    }
+
+    private static ViewMember required(View view, NodeId node) throws PreconditionFailedException {
+        return view.member(node)
+                .orElseThrow(() -> new PreconditionFailedException("node " + node + " is not a member of " + view));
+    }
+
+    private static List<ViewMember> without(View view, NodeId node) {
+        return view.members().stream()
+                .filter(member -> !member.id().equals(node))
+                .toList();
+    }
+
+    private static List<ViewMember> draining(View view, NodeId node, boolean drains) {
+        return view.members().stream()
+                .map(member -> member.id().equals(node) ? member.withDraining(drains) : member)
+                .toList();
+    }
+}

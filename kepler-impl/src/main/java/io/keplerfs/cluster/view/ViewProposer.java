@@ -1,0 +1,240 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.monitor.Eviction;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.MemberState;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proposes the next view when members join, die or change, or when an operator asks for it. It looks at the membership
+ * twice a second, and writes the new view to the register of the next epoch. Confined to the loop.
+ *
+ * <p>Any member can propose and there is no leader, because the register decides each epoch once. To keep members from
+ * proposing at the same moment, a member waits longer if more live members have a lower id. Requests of an operator do
+ * not wait. See docs/internals/protocol.md#views.
+ */
+public final class ViewProposer {
+    /**
+     * A change of the view that an operator or a drained node asks for. It runs on the loop, each time with a newer
+     * view, until it changes nothing.
+     */
+    @FunctionalInterface
+    interface ViewEdit {
+        /**
+         * Returns the view that should follow, or {@code current} if nothing is to change.
+         *
+         * @throws PreconditionFailedException if the change is not allowed. The message says why and what to do
+         */
+        View apply(View current) throws PreconditionFailedException;
+    }
+
+    /** Changes that come within this time of each other become one view. */
+    static final Duration BATCH = Duration.ofSeconds(1);
+    /** How much longer a member waits for each live member with a lower id. */
+    static final Duration RANK_DELAY = Duration.ofSeconds(3);
+
+    private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration DECIDE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Logger log = LoggerFactory.getLogger(ViewProposer.class);
+
+    private final Loop loop;
+    private final NodeId self;
+    private final Views views;
+    private final Registers registers;
+    private final Supplier<List<MemberInfo>> membership;
+
+    private final NextView rules;
+
+    private record PendingEdit(ViewEdit edit, CompletableFuture<View> done, long deadlineNanos) {}
+
+    private final Queue<PendingEdit> edits = new ArrayDeque<>();
+    private List<ViewMember> nextMembers = List.of();
+    private long nextMembersSinceNanos;
+    private boolean deciding;
+
+    /** Without a quorum it is repeated twice a second, and logged once. */
+    private @Nullable View lastProposal;
+
+    public ViewProposer(
+            Loop loop,
+            Rpc rpc,
+            Views views,
+            Registers registers,
+            Supplier<List<MemberInfo>> membership,
+            ViewPolicy policy) {
+
+        this.loop = loop;
+        this.self = rpc.self();
+        this.views = views;
+        this.registers = registers;
+        this.membership = membership;
+        this.rules = new NextView(policy);
+    }
+
+    /** Starts to look at the membership. Call it on the loop, once. */
+    public void start() {
+        loop.schedule(TICK, () -> {
+            start();
+            tick(true);
+        });
+    }
+
+    /**
+     * Proposes views until one has the requested change.
+     *
+     * @return the view with the change, once it is agreed. Fails with {@link PreconditionFailedException} if the change
+     *     is not allowed, and with {@link UnavailableException} if no view was agreed in time. It may still be agreed
+     *     later, so a retry is safe
+     */
+    CompletableFuture<View> request(Duration timeout, ViewEdit edit) {
+        CompletableFuture<View> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            edits.add(new PendingEdit(edit, done, loop.nanoTime() + timeout.toNanos()));
+            tick(true);
+        });
+        return done;
+    }
+
+    /** Looks at the membership now, and proposes what it finds without waiting for further changes. Thread-safe. */
+    public void proposeNow() {
+        loop.execute(() -> tick(false));
+    }
+
+    /** What will happen to each dead member of the newest view. */
+    public Map<NodeId, Eviction> evictions() {
+        return views.ownership()
+                .map(known -> rules.evictions(known.newest(), loop.nanoTime()))
+                .orElse(Map.of());
+    }
+
+    private void tick(boolean batching) {
+        Optional<Ownership> known = views.ownership();
+        if (known.isEmpty()) {
+            return;
+        }
+        Ownership ownership = known.get();
+        Map<NodeId, MemberInfo> members =
+                membership.get().stream().collect(Collectors.toMap(MemberInfo::id, info -> info));
+        rules.noteDeaths(ownership.newest(), members, self, loop.nanoTime());
+        Optional<View> edited = nextEditedView(ownership.newest());
+        if (ownership.next().isPresent() || deciding) {
+            return;
+        }
+        View current = ownership.current();
+        if (edited.isPresent()) {
+            propose(current, edited.get());
+        } else if (current.has(self)) {
+            proposeWhenDue(current, members, batching);
+        }
+    }
+
+    /**
+     * Returns the view that the first pending change asks for. Completes the changes before it: those that are done,
+     * not allowed or too late.
+     */
+    private Optional<View> nextEditedView(View newest) {
+        while (!edits.isEmpty()) {
+            PendingEdit pending = edits.element();
+            try {
+                View after = pending.edit.apply(newest);
+                boolean changes = !after.sameAs(newest) || after.epoch() > newest.epoch() + 1;
+                if (changes && loop.nanoTime() < pending.deadlineNanos) {
+                    return Optional.of(after);
+                } else if (!changes) {
+                    pending.done.complete(newest);
+                } else {
+                    pending.done.completeExceptionally(new UnavailableException("the next view was not agreed in time. "
+                            + "A majority of the voters must be reachable, and an earlier change must be finished. It may "
+                            + "still be agreed, and a retry is safe"));
+                }
+            } catch (PreconditionFailedException | RuntimeException refused) {
+                // One request that fails must not stop the changes behind it.
+                pending.done.completeExceptionally(refused);
+            }
+            edits.remove();
+        }
+        return Optional.empty();
+    }
+
+    private void proposeWhenDue(View current, Map<NodeId, MemberInfo> members, boolean batching) {
+        List<ViewMember> next = rules.after(current, members, loop.nanoTime());
+        if (!next.equals(nextMembers)) {
+            nextMembers = next;
+            nextMembersSinceNanos = loop.nanoTime();
+        }
+        long lowerAlive = current.ids().stream()
+                .filter(id -> id.compareTo(self) < 0 && isAlive(members.get(id)))
+                .count();
+        long waitNanos = batching ? BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos() : 0;
+        boolean hasOwner = next.stream().anyMatch(member -> !member.draining());
+        if (!next.equals(current.members()) && hasOwner && loop.nanoTime() - nextMembersSinceNanos >= waitNanos) {
+            propose(current, current.successor(next));
+        }
+    }
+
+    private void propose(View current, View proposal) {
+        if (!proposal.equals(lastProposal)) {
+            log.info("proposing {}", proposal);
+        }
+        lastProposal = proposal;
+        decide(current, proposal);
+    }
+
+    private void decide(View current, View proposal) {
+        deciding = true;
+        RegisterKey register = new RegisterKey(Views.VIEW_BUCKET, 0, Long.toString(current.epoch() + 1));
+        VersionId id =
+                new VersionId(new UUID(loop.random().nextLong(), loop.random().nextLong()));
+        loop.when(
+                registers.change(register, id, false, decideOnce(proposal), false, DECIDE_TIMEOUT),
+                (result, failure) -> {
+                    deciding = false;
+                    if (result instanceof ChangeResult.Done done) {
+                        adopt(current, View.fromBytes(done.value().payload()));
+                    } else if (result instanceof ChangeResult.Refused refused) {
+                        // The proposal of another node was decided, so that is the next view.
+                        adopt(current, View.fromBytes(refused.current().payload()));
+                    } else {
+                        log.debug("no decision yet: {}", result);
+                    }
+                });
+    }
+
+    private static ChangeFunction decideOnce(View proposal) {
+        return current -> current.absent()
+                ? new ChangeFunction.Write(proposal.toBytes(), false)
+                : new ChangeFunction.Refuse("this epoch is decided already");
+    }
+
+    private void adopt(View before, View decided) {
+        views.ownership()
+                .filter(known -> known.next().isEmpty() && known.current().equals(before) && decided.canFollow(before))
+                .ifPresent(known -> views.learn(known.movingTo(decided)));
+    }
+
+    private static boolean isAlive(@Nullable MemberInfo info) {
+        return info != null && info.state() == MemberState.ALIVE;
+    }
+}

@@ -1,0 +1,417 @@
+package io.keplerfs.cluster.view;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.register.OwnerSets;
+import io.keplerfs.cluster.register.OwnershipStageGate;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the rest of the node who owns what, and enters the stages that this node learns of. Confined to the loop, except
+ * where a method says otherwise.
+ *
+ * <p>Knowledge only grows ({@link Ownership#merge}), so nodes can send it in any order and repeat it. A change is
+ * durable before the rest of the node hears of it. The old {@link #stage} ends in the transaction that stores the change. So
+ * an owner that has entered a transition never again accepts a message of the view before.
+ */
+public final class Views implements OwnerLookup, OwnershipStageGate {
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
+    private static final Logger log = LoggerFactory.getLogger(Views.class);
+
+    private final Loop loop;
+    private final NodeId self;
+    private final Store store;
+    private final StoredOwnership stored;
+    private final ViewGossip gossip;
+    private final FormerClusters formerClusters;
+    private final List<Consumer<Ownership>> listeners = new ArrayList<>();
+    private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
+
+    /** The newest knowledge, perhaps not yet durable. */
+    private @Nullable Ownership newest;
+
+    private boolean storing;
+    private boolean changingCluster;
+    /** The stage that could not be stored, 0 if the last one was stored. It limits the log to one line per stage. */
+    private long unstoredStage;
+    /** The newest durable knowledge. Written on the loop and read by any thread. */
+    private volatile @Nullable Ownership applied;
+
+    private volatile @Nullable View viewBefore;
+    private volatile @Nullable UUID clusterId;
+    private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
+
+    public Views(Loop loop, Rpc rpc, Store store) {
+        this.loop = loop;
+        this.self = rpc.self();
+        this.store = store;
+        this.formerClusters = new FormerClusters(loop, store, rpc.self());
+        this.stored = new StoredOwnership(self);
+        this.gossip = new ViewGossip(loop, rpc, this);
+    }
+
+    /** Reads what was known before the restart. Call it once, before any message arrives, and not on the loop. */
+    public void load() {
+        clusterId = store.read(StoredOwnership::cluster).join().orElse(null);
+        applied = store.read(stored::load).join().orElse(null);
+        newest = applied;
+        ownership().ifPresent(whenKnown::complete);
+        formerClusters.load();
+    }
+
+    /** Starts to compare with other members, and goes on with a move to another cluster. Call it on the loop, once. */
+    public void start() {
+        if (applied != null && applied.hasEnded()) {
+            leave(null, applied);
+        }
+        gossip.start();
+    }
+
+    /** Exchanges knowledge with other nodes. */
+    ViewGossip gossip() {
+        return gossip;
+    }
+
+    /** Adds a listener for durable changes. It runs on the loop. */
+    public void onChange(Consumer<Ownership> listener) {
+        listeners.add(listener);
+    }
+
+    /** Adds a listener for the time in which this cluster has ended and this node is still in it. It runs on the loop. */
+    void onEnd(Consumer<Ownership> listener) {
+        endListeners.add(listener);
+    }
+
+    /**
+     * Returns the epoch in which the membership began that this node's store was last used in. 0 if it was never a
+     * member.
+     */
+    public static long memberSince(Store.Snapshot tables) {
+        return StoredOwnership.memberSince(tables);
+    }
+
+    /**
+     * Returns the newest durable knowledge. Empty while this node knows no view, and while it moves to another cluster.
+     * Thread-safe.
+     */
+    public Optional<Ownership> ownership() {
+        return known().filter(known -> !known.hasEnded());
+    }
+
+    /** Returns the newest durable knowledge, also while this node moves to another cluster. Thread-safe. */
+    Optional<Ownership> known() {
+        return Optional.ofNullable(applied);
+    }
+
+    /** Returns the newest knowledge, perhaps not yet durable. Call it on the loop. */
+    Optional<Ownership> newest() {
+        return Optional.ofNullable(newest);
+    }
+
+    /** Completes as soon as this node knows a view. Thread-safe. */
+    public CompletableFuture<Ownership> whenKnown() {
+        return whenKnown;
+    }
+
+    /** The current ownership. Waits until this node has joined a cluster, but not longer than the timeout. Thread-safe. */
+    public CompletableFuture<Ownership> awaitOwnership(Duration timeout) {
+        Optional<Ownership> now = ownership();
+        if (now.isPresent()) {
+            return CompletableFuture.completedFuture(now.get());
+        }
+        CompletableFuture<Ownership> known = whenKnown.copy();
+        String problem = "this node has not joined a cluster yet. Its health tells why";
+        loop.schedule(timeout, () -> known.completeExceptionally(new UnavailableException(problem)));
+        return known;
+    }
+
+    /** Completes with the durable knowledge once it meets the condition, or empty after the timeout. Thread-safe. */
+    CompletableFuture<Optional<Ownership>> await(Predicate<Ownership> condition, Duration timeout) {
+        Optional<Ownership> met = known().filter(condition);
+        return met.isPresent() || timeout.toNanos() <= 0
+                ? CompletableFuture.completedFuture(met)
+                : loop.elapsed(LOOK_AGAIN).thenCompose(later -> await(condition, timeout.minus(LOOK_AGAIN)));
+    }
+
+    /** Returns the cluster that this node is in or wants to join. Empty if there is none. Thread-safe. */
+    public Optional<UUID> clusterId() {
+        return Optional.ofNullable(clusterId);
+    }
+
+    /** The owners in the view before the current one, which may still have its chunks. Empty after a restart. Thread-safe. */
+    public List<NodeId> formerOwners(int partition) {
+        View before = viewBefore;
+        return before == null ? List.of() : before.ring().owners(partition);
+    }
+
+    /** The clusters that this node has left for the present one. Thread-safe. */
+    public FormerClusters former() {
+        return formerClusters;
+    }
+
+    @Override
+    public long stage(Store.Snapshot tables) {
+        return stored.openStage();
+    }
+
+    /** Whether this node is in that stage, and has not begun to move its registers to another cluster. */
+    boolean isIn(long stage, Store.Snapshot tables) {
+        return stored.openStage() == stage && !FormerClusters.isLeaving(tables, clusterId);
+    }
+
+    @Override
+    public OwnerSets ownersOf(RegisterKey key) {
+        Ownership now = applied;
+        if (now == null || now.hasEnded()) {
+            return OwnerSets.UNKNOWN;
+        }
+        View view = now.current();
+        if (!key.bucket().equals(VIEW_BUCKET)) {
+            int partition = view.ring().partitionOf(key.bucket(), key.shard());
+            return new OwnerSets(view.clusterId(), now.stage(), now.ownerSets(partition));
+        }
+        boolean decidable = key.key().equals(Long.toString(view.epoch() + 1));
+        return new OwnerSets(
+                view.clusterId(), now.stage(), decidable ? List.of(view.ring().voters(Ring.MAX_VOTERS)) : List.of());
+    }
+
+    /** Thread-safe. */
+    @Override
+    public void peerIsAhead(NodeId peer, long stage) {
+        loop.execute(() -> gossip.exchange(peer));
+    }
+
+    @Override
+    public void peerIsBehind(NodeId peer, long stage) {
+        gossip.exchange(peer);
+    }
+
+    /** Founds a cluster with this node as its only member. Call it on the loop. The node must have no view. */
+    void found(UUID newClusterId, ViewMember founder, int replication) {
+        clusterId = newClusterId;
+        loop.time().advanceTo(loop.wallMillis());
+        learn(Ownership.settled(new View(newClusterId, replication, 1, List.of(founder))));
+    }
+
+    /**
+     * Prepares this node to join another cluster, or any if none is given. It forgets its own cluster, which must be
+     * empty. Call it on the loop.
+     *
+     * @param done is told on the loop whether it happened. False if the store holds data by now
+     */
+    void changeCluster(Optional<UUID> otherCluster, Consumer<Boolean> done) {
+        changingCluster = true;
+        loop.when(store.write(tables -> stored.dissolve(tables, otherCluster)), (happened, failure) -> {
+            changingCluster = false;
+            if (Boolean.TRUE.equals(happened)) {
+                if (whenKnown.isDone()) {
+                    whenKnown = new CompletableFuture<>();
+                }
+                newest = null;
+                applied = null;
+                clusterId = otherCluster.orElse(null);
+            }
+            openStage();
+            storeNewest();
+            done.accept(Boolean.TRUE.equals(happened));
+        });
+    }
+
+    /** Whether {@link #changeCluster} is at work. Call it on the loop. */
+    boolean isChangingCluster() {
+        return changingCluster;
+    }
+
+    /** Merges what another node knows into what this node knows. Call it on the loop. */
+    void learn(Ownership offered) {
+        // A view that came while this node leaves the cluster would be stored after it has left.
+        if (changingCluster || !offered.current().clusterId().equals(clusterId)) {
+            return;
+        }
+        Ownership merged = newest == null ? offered : newest.merge(offered);
+        if (merged.equals(newest)) {
+            return;
+        }
+        if (newest != null && merged.stage() < newest.stage()) {
+            log.error(
+                    "this node is at {} of a history that the operator has ended, the others are at {}. "
+                            + "Stop this node and start it with an empty data directory",
+                    newest.newest(),
+                    merged.newest());
+            return;
+        }
+        newest = merged;
+        storeNewest();
+    }
+
+    /** Stores one change at a time. All news that come meanwhile share the next transaction. */
+    private void storeNewest() {
+        if (!storing && !changingCluster && newest != null && !newest.equals(applied)) {
+            storing = true;
+            store(applied, newest, null);
+        }
+    }
+
+    private void store(@Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
+        loop.when(store.write(tables -> enter(tables, before, after, cursor)), (next, failure) -> {
+            if (next != null && next.isPresent() && !changingCluster) {
+                store(before, after, next.get());
+                return;
+            }
+            storing = false;
+            if (failure != null) {
+                reportUnstored(after, failure);
+                // What was not stored counts as unknown, so the next peer can tell it again.
+                newest = applied;
+                openStage();
+            } else if (next != null && next.isEmpty()) {
+                unstoredStage = 0;
+                apply(after);
+            }
+            storeNewest();
+        });
+    }
+
+    private Optional<RegisterKey> enter(
+            Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
+        HybridClock.begin(tables, loop);
+        return stored.enter(tables, before, after, cursor);
+    }
+
+    /** Answers requests again, unless a transaction that ends the stage may be under way. */
+    private void openStage() {
+        if (!storing && !changingCluster) {
+            known().ifPresent(stored::open);
+        }
+    }
+
+    private void reportUnstored(Ownership ownership, Throwable failure) {
+        if (unstoredStage != ownership.stage()) {
+            log.error("cannot store {}, stage {}: {}", ownership.newest(), ownership.stage(), failure.toString());
+        }
+        unstoredStage = ownership.stage();
+    }
+
+    private void apply(Ownership ownership) {
+        Ownership before = applied;
+        if (!ownership.current().clusterId().equals(clusterId)) {
+            return;
+        }
+        if (before != null && before.current().epoch() != ownership.current().epoch()) {
+            viewBefore = before.current();
+        }
+        applied = ownership;
+        openStage();
+        if (ownership.hasEnded()) {
+            leave(before, ownership);
+            return;
+        }
+        whenKnown.complete(ownership);
+        if (before == null || before.stage() != ownership.stage()) {
+            report(before, ownership);
+        }
+        gossip.spread(before, ownership);
+        // The work goes on in the listeners: repair.OwnershipChange lists its steps.
+        listeners.forEach(listener -> listener.accept(ownership));
+    }
+
+    /**
+     * Ends the work in a cluster that has agreed to join another one. Calls wait until this node has entered that one. No
+     * owner that knows the end accepts a write of the old cluster. So the owners can agree on the newest versions, and then
+     * move these.
+     */
+    private void leave(@Nullable Ownership before, Ownership ended) {
+
+        if (before == null || !before.hasEnded()) {
+            if (whenKnown.isDone()) {
+                whenKnown = new CompletableFuture<>();
+            }
+            log.info("this cluster joins cluster {} of {}", ended.newest().clusterId(), ended.newest());
+        }
+        gossip.spread(before, ended);
+        if (ended.isSynced()
+                || formerClusters.endOf(ended.current().clusterId()).isPresent()) {
+            move();
+        } else {
+            endListeners.forEach(listener -> listener.accept(ended));
+        }
+    }
+
+    /** Moves this node from a cluster that has ended to the one that it joins. Call it on the loop. */
+    void move() {
+        Ownership ended = applied;
+        if (changingCluster || ended == null || !ended.hasEnded()) {
+            return;
+        }
+        if (!ended.isSynced()) {
+            log.warn("too few owners answer. Versions that only they have seen replaced may be listed as conflicts");
+        }
+        changingCluster = true;
+        Ownership other = Ownership.settled(ended.newest());
+        // No register is left by then, so one transaction enters the other cluster.
+        formerClusters.leave(ended, tables -> enter(tables, ended, other, null), () -> {
+            changingCluster = false;
+            clusterId = other.current().clusterId();
+            newest = other;
+            apply(other);
+        });
+    }
+
+    private void report(@Nullable Ownership before, Ownership now) {
+        log.info(
+                "stage {}: {}{}",
+                now.stage(),
+                now.current(),
+                now.next().map(view -> ", ownership moves to " + view).orElse(" is settled"));
+        now.next().ifPresent(next -> reportReplaced(now.current(), next));
+        if (before != null && before.lineage() != now.lineage()) {
+            log.warn(
+                    "the operator has forced {} because a majority was lost. Data that only the lost nodes had is gone{}",
+                    now.newest(),
+                    now.newest().has(self)
+                            ? ""
+                            : ". This node is not a survivor, so its registers are set aside if it joins again");
+        }
+    }
+
+    /** An empty directory below an unmounted disk looks like a disk that was lost. */
+    private static void reportReplaced(View before, View next) {
+        for (ViewMember old : before.members()) {
+            next.members().stream()
+                    .filter(member -> member.label().equals(old.label()))
+                    .filter(member -> !next.has(old.id()) && !before.has(member.id()))
+                    .forEach(member -> log.warn(
+                            "new node {} takes the place of node {}, because both are named {}. If the disk of the old one "
+                                    + "is only not mounted: stop the new node, mount the disk, and start again",
+                            member.id(),
+                            old.id(),
+                            old.label()));
+        }
+    }
+
+    /**
+     * Starts a new history with these members, see {@link Ownership#forced}. Call it on the loop, after this node has
+     * learnt what every survivor knows.
+     */
+    void force(List<ViewMember> survivors) {
+        learn(Objects.requireNonNull(newest, "no view to force").forced(survivors));
+    }
+}

@@ -1,0 +1,75 @@
+package io.keplerfs.files.cleanup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.GetOptions;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.repair.VersionChunks;
+import io.keplerfs.files.content.ChunkOffsets;
+import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.lookup.HistoryReader;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Lists the chunks of files and of the losers of conflicts, from their manifests. Thread-safe. */
+public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, HistoryReader pages)
+        implements VersionChunks {
+
+    private static final Logger log = LoggerFactory.getLogger(ManifestVersionChunks.class);
+
+    @Override
+    public List<Version> of(RegisterRow row) {
+        RegisterKey key = row.key();
+        try {
+            RegisterValue value = RegisterValue.decode(row.value());
+            return ChunkedVersion.in(key, value).stream()
+                    .map(version -> describe(key, value, version))
+                    .toList();
+        } catch (MalformedMessageException unreadable) {
+            log.warn("{} cannot be read here, so its chunks are not audited: {}", key, unreadable.getMessage());
+            return List.of();
+        }
+    }
+
+    private Version describe(RegisterKey key, RegisterValue value, ChunkedVersion version) {
+        ChunkOffsets offsets = new ChunkOffsets(chunks, version.manifest(), version.pin(), GetOptions.defaults());
+        // The time of the value would keep all versions of a busy key young for ever.
+        long writtenMillis = version.isLoser() || version.id().equals(value.id())
+                ? value.millis()
+                : version.manifest().written().clusterMillis();
+        return new Version(
+                version.pin(),
+                writtenMillis,
+                version.manifest().sizeBytes(),
+                offsets.parts(),
+                offsets::part,
+                () -> isKept(key, version),
+                () -> version.item() instanceof HistoryPage page
+                        ? within(key, value, page)
+                        : completedFuture(List.of()));
+    }
+
+    private CompletableFuture<List<Version>> within(RegisterKey key, RegisterValue value, HistoryPage page) {
+        return pages.read(key, page)
+                .thenApply(versions -> versions.stream()
+                        .filter(version -> version.manifest().hasChunks())
+                        .map(version -> describe(key, value, new ChunkedVersion(key, version, false)))
+                        .toList());
+    }
+
+    private CompletableFuture<Boolean> isKept(RegisterKey key, ChunkedVersion version) {
+        return reader.read(key)
+                .thenCompose(found -> version.isLoser()
+                        ? completedFuture(ChunkedVersion.in(key, found.value()).stream()
+                                .map(ChunkedVersion::pin)
+                                .anyMatch(version.pin()::equals))
+                        : pages.needs(key, found.value(), version.pin().upload()));
+    }
+}

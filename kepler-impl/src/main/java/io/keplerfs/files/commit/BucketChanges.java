@@ -1,0 +1,315 @@
+package io.keplerfs.files.commit;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeFunction.Decision;
+import io.keplerfs.cluster.register.value.ChangeFunction.Keep;
+import io.keplerfs.cluster.register.value.ChangeFunction.Refuse;
+import io.keplerfs.cluster.register.value.ChangeFunction.Write;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates, changes and deletes buckets, and tells the other nodes, which would otherwise trust their caches for some seconds.
+ * Thread-safe.
+ *
+ * <pre>
+ * BUCKET_CHANGED   text bucket | bytes value of its register | long time of a ballot      answer: long time of a later ballot
+ * </pre>
+ */
+public final class BucketChanges {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    /** How long a caller waits for a member that seems to be up. */
+    private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final Duration AGAIN_AFTER = Duration.ofMillis(100);
+
+    /** The clock of a silent member may be a little ahead. Its last ballot under the old record must be in the past for all others. */
+    private static final Duration LONGEST_TRUST = BucketCatalog.CACHE_TIME.plusSeconds(5);
+
+    private static final Logger log = LoggerFactory.getLogger(BucketChanges.class);
+
+    private final NodeContext node;
+    private final HybridClock clock;
+    private final BucketCatalog buckets;
+    private final ManifestCommitter committer;
+    private final Supplier<Set<NodeId>> peers;
+    private final WriteTurns turns;
+
+    /** Buckets of which every node is known to know that they keep versions. */
+    private final Set<String> spread = ConcurrentHashMap.newKeySet();
+
+    /** @param peers the nodes that may serve calls, also those that own nothing yet */
+    public BucketChanges(
+            NodeContext node,
+            HybridClock clock,
+            BucketCatalog buckets,
+            ManifestCommitter committer,
+            Supplier<Set<NodeId>> peers) {
+        this.node = node;
+        this.clock = clock;
+        this.buckets = buckets;
+        this.committer = committer;
+        this.peers = peers;
+        this.turns = new WriteTurns(node.loop());
+        node.rpc().serve(MessageKind.BUCKET_CHANGED, (from, head, body, responder) -> {
+            buckets.hear(head.text(), RegisterValue.decode(head.bytes()));
+            ballotAbove(head.int64()).whenComplete((time, failure) -> {
+                if (time == null) {
+                    responder.fail("this node makes no ballots: " + failure);
+                } else {
+                    responder.respond(new WireWriter().int64(time).toMessage());
+                }
+            });
+        });
+    }
+
+    /** Completes with the bucket as it is now, also if it existed. */
+    public CompletableFuture<BucketInfo> create(String name, BucketSettings settings, VersionId write)
+            throws InvalidRequestException {
+        NameRules.checkBucket(name);
+        NameRules.checkSettings(BucketSettings.DEFAULTS, settings);
+        byte[] record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS, settings).toBytes();
+        ChangeFunction create = current -> current.absent() ? new Write(record, false) : new Keep();
+        return commit(name, write, create, settings.versioning() == Versioning.ON)
+                .thenCompose(value -> describe(name, value));
+    }
+
+    public CompletableFuture<BucketInfo> replaceSettings(BucketInfo seen, BucketSettings settings, VersionId write)
+            throws InvalidRequestException {
+        String name = seen.name();
+        NameRules.checkBucket(name);
+        NameRules.checkSettings(seen.settings(), settings);
+        ChangeFunction replace = current -> BucketRecord.of(current)
+                .filter(record -> record.info(name).equals(seen))
+                .<Decision>map(record -> settings.equals(record.settings())
+                        ? new Keep()
+                        : new Write(record.with(settings).toBytes(), false))
+                .orElseGet(() -> new Refuse("the bucket has other settings by now"));
+        // Also if it was on before: this call may repeat one that has not returned.
+        boolean waitsForAll = settings.versioning() == Versioning.ON
+                && (seen.settings().versioning() != Versioning.ON
+                        || seen.settings().holds() != settings.holds()
+                        || settings.equals(seen.settings()));
+        Supplier<CompletableFuture<RegisterValue>> replaceInTurn = () -> requireAsSeen(seen)
+                .thenCompose(same -> commit(
+                                name, () -> committer.commit(BucketRecord.registerOf(name), write, replace, TIMEOUT))
+                        .exceptionallyCompose(Futures.recover(
+                                PreconditionFailedException.class,
+                                outdated -> buckets.newest(name, TIMEOUT)
+                                        .thenCompose(refreshed -> failedFuture(outdated)))));
+        return turns.take(BucketRecord.registerOf(name), TIMEOUT, replaceInTurn, value -> completedFuture(null))
+                .thenCompose(value -> announce(name, value, waitsForAll))
+                .thenCompose(value -> describe(name, value));
+    }
+
+    /** Refuses a caller that has lost a race by a read. A ballot would cost an fsync, and disturb the next writer. */
+    private CompletableFuture<?> requireAsSeen(BucketInfo seen) {
+        String name = seen.name();
+        return buckets.whole(name)
+                        .filter(record -> record.info(name).equals(seen))
+                        .isPresent()
+                ? completedFuture(seen)
+                : buckets.readWhole(name, TIMEOUT)
+                        .thenCompose(record -> record.info(name).equals(seen)
+                                ? completedFuture(seen)
+                                : failedFuture(new PreconditionFailedException(
+                                        "bucket '" + name + "' has other settings by now")));
+    }
+
+    /** Takes over the record of a bucket of a former cluster. Several nodes do that, and the register takes it once. */
+    public CompletableFuture<?> takeOver(String name, RegisterValue former) {
+        BucketRecord theirs = BucketRecord.fromBytes(former.payload());
+        ChangeFunction merge = current -> {
+            Optional<BucketRecord> own = BucketRecord.of(current);
+            BucketRecord merged = own.map(record -> record.mergedWith(theirs, former.isLaterThan(current)))
+                    .orElse(theirs);
+            return own.equals(Optional.of(merged))
+                    ? new Keep()
+                    : new Write(merged.toBytes(), false, 0, former.ancestors());
+        };
+        return commit(name, () -> committer.repeat(BucketRecord.registerOf(name), former.id(), merge, TIMEOUT))
+                .thenCompose(value -> {
+                    BucketRecord.of(value)
+                            .filter(now -> !now.settings()
+                                    .notes()
+                                    .equals(theirs.settings().notes()))
+                            .ifPresent(now -> log.warn(
+                                    "both clusters had a bucket {}, with other settings. Check who may use it now",
+                                    name));
+                    return announce(name, value, false);
+                });
+    }
+
+    /** Completes when no node can overwrite a file of this bucket unseen any more. Fails while the bucket keeps no versions. */
+    public CompletableFuture<?> awaitVersioning(String name) {
+        if (spread.contains(name) && buckets.known(name).keepsVersions()) {
+            return completedFuture(null);
+        }
+        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), current -> new Keep(), TIMEOUT))
+                .thenCompose(value -> BucketRecord.of(value)
+                                .filter(BucketRecord::keepsVersions)
+                                .isPresent()
+                        ? announce(name, value, true).thenRun(() -> spread.add(name))
+                        : failedFuture(
+                                new UnavailableException("the settings of bucket '" + name + "' have yet to arrive")));
+    }
+
+    private static CompletableFuture<BucketInfo> describe(String name, RegisterValue value) {
+        return BucketRecord.of(value)
+                .map(record -> completedFuture(record.info(name)))
+                .orElseGet(() -> failedFuture(BucketCatalog.missing(name)));
+    }
+
+    /** Fails with {@link NotFoundException} or {@link PreconditionFailedException}, unless the bucket exists and is empty. */
+    public CompletableFuture<Void> delete(String name, VersionId write) {
+        // Another node may have deleted it a moment ago, and this one still has the bucket in its cache.
+        AtomicBoolean existed = new AtomicBoolean();
+        return anyKey(name)
+                .thenCompose(key -> key.isEmpty()
+                        ? commit(name, write, ManifestCommitter.removal(existed), false)
+                        : failedFuture(new PreconditionFailedException(
+                                "bucket '" + name + "' is not empty: it holds at least '" + key.get()
+                                        + "'. Delete its files first, with all their versions")))
+                .thenCompose(
+                        value -> existed.get() ? completedFuture(null) : failedFuture(BucketCatalog.missing(name)));
+    }
+
+    private CompletableFuture<Optional<String>> anyKey(String name) {
+        return buckets.require(name, TIMEOUT)
+                .thenCompose(record ->
+                        node.registerReader().list(name, record.shards(), new Fold("", ""), "", 1, false, TIMEOUT))
+                .thenCompose(found -> found.entries().isEmpty()
+                        ? node.disk().read(tables -> undelivered(tables, name))
+                        : completedFuture(Optional.of(found.entries().get(0).key())));
+    }
+
+    /** A file that was written fast on this node, and that its owners may not know yet. */
+    private static Optional<String> undelivered(Store.Snapshot tables, String bucket) {
+        return tables.pendingWrites(bucket).stream()
+                .filter(pending -> !RegisterValue.decode(pending.value()).absent())
+                .map(pending -> pending.key().key())
+                .findFirst();
+    }
+
+    private CompletableFuture<RegisterValue> commit(
+            String name, VersionId write, ChangeFunction change, boolean waitsForAll) {
+        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), write, change, TIMEOUT))
+                .thenCompose(value -> announce(name, value, waitsForAll));
+    }
+
+    private CompletableFuture<RegisterValue> commit(
+            String name, Supplier<CompletableFuture<ChangeResult.Done>> commit) {
+        long begunNanos = node.loop().nanoTime();
+        return commit.get().thenApply(done -> {
+            buckets.remember(name, done.value(), begunNanos);
+            return done.value();
+        });
+    }
+
+    /**
+     * Tells the other nodes.
+     *
+     * @param waitsForAll whether no put under the old record may replace a version that is written after this call. Such a put may still
+     *     be on its way, and wins if its ballot is higher. So a second round lifts every clock above all ballots so far
+     */
+    private CompletableFuture<RegisterValue> announce(String name, RegisterValue value, boolean waitsForAll) {
+        if (!waitsForAll) {
+            return tell(name, value, 0).thenApply(highest -> value);
+        }
+        return ballotAbove(0)
+                .thenCompose(own -> tell(name, value, own))
+                .thenCompose(highest -> highest.isPresent()
+                        ? ballotAbove(highest.get()).thenCompose(own -> tell(name, value, own))
+                        : completedFuture(highest))
+                .exceptionally(noBallot -> Optional.empty())
+                .thenCompose(highest -> highest.isPresent()
+                        ? completedFuture(null)
+                        : node.loop().elapsed(LONGEST_TRUST))
+                .thenApply(known -> value);
+    }
+
+    /** Completes with the time of the highest ballot of all nodes. Empty if one has not confirmed. */
+    private CompletableFuture<Optional<Long>> tell(String name, RegisterValue value, long ballotTime) {
+        Set<NodeId> others = new TreeSet<>(peers.get());
+        node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
+        others.remove(node.rpc().self());
+        WireWriter message = MessageKind.BUCKET_CHANGED
+                .request()
+                .text(name)
+                .bytes(value.encode())
+                .int64(ballotTime);
+        Queue<Long> times = new ConcurrentLinkedQueue<>(List.of(ballotTime));
+        return Futures.all(
+                        others.stream().filter(node.rpc()::reachable).toList(),
+                        other -> node.rpc()
+                                .ask(other, message, CONFIRM_TIMEOUT, answer -> times.add(answer.int64()))
+                                .exceptionally(silent -> {
+                                    tellAgain(other, message, BucketCatalog.CACHE_TIME);
+                                    return false;
+                                }))
+                .thenApply(
+                        ended -> times.size() > others.size() ? Optional.of(Collections.max(times)) : Optional.empty());
+    }
+
+    /** A node that was only paused would otherwise follow its cache for the rest of this time. */
+    private void tellAgain(NodeId other, WireWriter message, Duration left) {
+        if (!left.isNegative()) {
+            node.loop()
+                    .schedule(
+                            AGAIN_AFTER,
+                            () -> node.rpc()
+                                    .ask(other, message, CONFIRM_TIMEOUT, WireReader::int64)
+                                    .exceptionally(silent -> {
+                                        tellAgain(other, message, left.minus(CONFIRM_TIMEOUT));
+                                        return 0L;
+                                    }));
+        }
+    }
+
+    /** Makes all later ballots of this node higher than this time, and completes with the time of one. */
+    private CompletableFuture<Long> ballotAbove(long time) {
+        return CompletableFuture.runAsync(() -> clock.observe(time), node.loop()::execute)
+                .thenCompose(observed -> clock.nextReserved())
+                .thenApply(Ballot::time);
+    }
+}

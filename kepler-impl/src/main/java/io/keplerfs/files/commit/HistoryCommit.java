@@ -1,0 +1,182 @@
+package io.keplerfs.files.commit;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.ManifestCommitter.Terms;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits one {@link HistoryEdit}. Three things can be in its way, and each is cleared by a commit of its own before it tries again:
+ *
+ * <ul>
+ *   <li>Its target is in a page. The page is opened: its versions return into the register.
+ *   <li>It removes the newest version, and a page comes next. That page is opened.
+ *   <li>The register would be too large. Versions move into a page.
+ * </ul>
+ *
+ * <p>So every version is in the register itself before it is removed, and its owners see which upload to release.
+ */
+final class HistoryCommit implements ChangeFunction {
+    private final HistoryWriter writer;
+    private final RegisterKey key;
+    private final VersionId write;
+    private final HistoryEdit edit;
+    private final Terms terms;
+    private final boolean settlesDoubt;
+    private final long begunNanos;
+
+    /** Pages that lack a target, although its id lies between theirs. */
+    private final Set<Map.Entry<HistoryPage, VersionId>> searched = ConcurrentHashMap.newKeySet();
+
+    /** What follows the last refusal: the outcome for the caller, or the work that clears the way. */
+    private volatile Supplier<CompletableFuture<?>> afterRefusal = () -> completedFuture(null);
+
+    /** The outcome of an attempt that may have been committed. */
+    private volatile @Nullable IndeterminateException doubt;
+
+    /** @param settlesDoubt whether to go on with {@link HistoryEdit#applyInDoubt} if the owners cannot tell what became of an attempt */
+    HistoryCommit(
+            HistoryWriter writer,
+            RegisterKey key,
+            VersionId write,
+            HistoryEdit edit,
+            Terms terms,
+            boolean settlesDoubt) {
+        this.settlesDoubt = settlesDoubt && terms.durability() == Durability.QUORUM;
+        this.writer = writer;
+        this.key = key;
+        this.write = write;
+        this.edit = edit;
+        this.terms = terms;
+        this.begunNanos = writer.loop.nanoTime();
+    }
+
+    /** Fails with the public exception type of the outcome. */
+    CompletableFuture<ChangeResult.Done> run() {
+        return attempt().exceptionallyCompose(Futures.recover(IndeterminateException.class, first -> {
+            doubt = first;
+            return !settlesDoubt || left().isNegative()
+                    ? failedFuture(first)
+                    : attempt()
+                            .exceptionallyCompose(
+                                    Futures.recover(UnavailableException.class, still -> failedFuture(first)));
+        }));
+    }
+
+    private CompletableFuture<ChangeResult.Done> attempt() {
+        CompletableFuture<ChangeResult.Done> outcome = doubt == null
+                ? writer.committer.commit(key, write, this, terms)
+                : writer.committer.repeat(key, write, this, terms.ballots(), left());
+        return outcome.exceptionallyCompose(Futures.recover(
+                PreconditionFailedException.class,
+                refused -> afterRefusal
+                        .get()
+                        .thenCompose(cleared -> left().isNegative()
+                                ? failedFuture(unavailable("other writers move them all the time", null))
+                                : attempt())));
+    }
+
+    private Duration left() {
+        return terms.timeout().minusNanos(writer.loop.nanoTime() - begunNanos);
+    }
+
+    @Override
+    public boolean needsCurrent() {
+        return !edit.isBlind();
+    }
+
+    @Override
+    @SuppressWarnings(
+            "ReferenceEquality") // a delete of nothing makes an equal history, and must still write its tombstone
+    public Decision apply(RegisterValue current) {
+        History history = History.of(current);
+        Optional<Supplier<CompletableFuture<?>>> preparation = edit.preparation(history);
+        if (preparation.isPresent()) {
+            afterRefusal = preparation.get();
+            return new Refuse("the edit is not prepared");
+        }
+        for (VersionId target : edit.targets(history)) {
+            Optional<HistoryPage> closed = history.pages()
+                    .filter(page -> page.mayHave(target) && !searched.contains(Map.entry(page, target)))
+                    .findFirst();
+            if (closed.isPresent() && history.find(target).isEmpty()) {
+                return first(() -> openIfItHas(closed.get(), target));
+            }
+        }
+        try {
+            IndeterminateException earlier = doubt;
+            History next =
+                    earlier == null ? edit.apply(current, history) : edit.applyInDoubt(current, history, earlier);
+            return next == history ? new Keep() : decide(current, history, next);
+        } catch (KeplerException refusal) {
+            afterRefusal = () -> failedFuture(refusal);
+            return new Refuse(String.valueOf(refusal.getMessage()));
+        }
+    }
+
+    private Decision decide(RegisterValue current, History before, History next) {
+        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), edit.token());
+        if (next.items().isEmpty()) {
+            return new Write(Manifest.tombstone(token, WriteTime.now(writer.loop)), true, token.orElse(0));
+        } else if (next.items().get(0) instanceof HistoryPage page) {
+            return first(() -> writer.open(key, page, terms.timeout()));
+        }
+        long intactSince = before.hasMoreThan(next) ? current.time() : HistoryFormat.intactSince(current);
+        byte[] payload = HistoryFormat.toBytes(next, write, intactSince);
+        return payload.length <= HistoryWriter.MOST_BYTES
+                ? new Write(payload, false, token.orElse(0))
+                : first(() -> writer.makeRoom(key, before, terms.timeout()));
+    }
+
+    private CompletableFuture<?> openIfItHas(HistoryPage page, VersionId name) {
+        return writer.reader
+                .read(key, page)
+                .thenCompose(versions -> versions.stream().anyMatch(version -> version.isNamed(name))
+                        ? writer.open(key, page, terms.timeout()).thenApply(opened -> true)
+                        : completedFuture(searched.add(Map.entry(page, name))));
+    }
+
+    /** This work changes no version. So the edit itself has not happened, however the work fails. */
+    private Decision first(Supplier<CompletableFuture<?>> work) {
+        afterRefusal = () -> work.get().exceptionallyCompose(thrown -> {
+            Throwable failure = CompletionFailures.unwrap(thrown);
+            return failedFuture(
+                    failure instanceof UnavailableException ? failure : unavailable(String.valueOf(failure), failure));
+        });
+        return new Refuse("versions must move first");
+    }
+
+    private UnavailableException unavailable(String why, @Nullable Throwable cause) {
+        return new UnavailableException(
+                "the older versions of " + ManifestCommitter.name(key) + " cannot be rearranged: " + why
+                        + ". Nothing was changed",
+                cause);
+    }
+}

@@ -1,0 +1,56 @@
+package io.keplerfs.files.commit;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.History;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * One change of the versions of a key. It sees only versions that are in no page, so {@link HistoryWriter} opens the page that it
+ * needs. It runs on the loop, perhaps several times.
+ */
+@FunctionalInterface
+public interface HistoryEdit {
+    /**
+     * Returns the new history. The same object leaves the register as it is, and an empty history makes a tombstone.
+     *
+     * @throws KeplerException to refuse the change with this outcome
+     */
+    History apply(RegisterValue current, History history) throws KeplerException;
+
+    /**
+     * As {@link #apply}, if an earlier attempt may have been committed and the owners no longer remember it. The history often tells.
+     *
+     * @throws IndeterminateException the doubt, if it does not
+     */
+    default History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+            throws KeplerException {
+        throw doubt;
+    }
+
+    /** The {@linkplain io.keplerfs.files.format.StoredVersion#isNamed names} of the versions that this edit must see, if the key has them. */
+    default List<VersionId> targets(History history) {
+        return List.of();
+    }
+
+    /** Work that must be done before the edit can be applied to this history. */
+    default Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
+        return Optional.empty();
+    }
+
+    /** Whether the edit replaces any history, so that it need not be read. */
+    default boolean isBlind() {
+        return false;
+    }
+
+    /** The fencing token of the writer. */
+    default OptionalLong token() {
+        return OptionalLong.empty();
+    }
+}

@@ -1,0 +1,50 @@
+package io.keplerfs.files.commit;
+
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.Hold;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.Notes;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.spi.RegisterKey;
+
+/** Says what a {@link Hold} forbids. */
+public record Holds(Loop loop, RegisterKey key) {
+    public static void requireAllowed(BucketRecord bucket, Notes notes) throws InvalidRequestException {
+        if (!notes.hold().equals(Hold.NONE) && !bucket.settings().holds()) {
+            throw new InvalidRequestException(
+                    "the notes have a hold, but the bucket allows none. Turn holds on in its settings");
+        }
+    }
+
+    public void checkRemoval(StoredVersion version, boolean override) throws ForbiddenException {
+        if (version.manifest().notes().hold().legal()) {
+            throw forbidden(version, "has a legal hold");
+        }
+        checkChange(version, Hold.NONE, override);
+    }
+
+    /** A retention that runs may only be prolonged. */
+    public void checkChange(StoredVersion version, Hold next, boolean override) throws ForbiddenException {
+        Hold hold = version.manifest().notes().hold();
+        boolean binds = hold.mode() == Hold.Mode.COMPLIANCE || (hold.mode() == Hold.Mode.GOVERNANCE && !override);
+        boolean shortens = next.mode() != hold.mode() || next.until().isBefore(hold.until());
+        if (binds
+                && shortens
+                && nowMillis(version.manifest().written()) < hold.until().toEpochMilli()) {
+            throw forbidden(version, "is held in the mode " + hold.mode() + " until " + hold.until());
+        }
+    }
+
+    /** A wall clock that is set forward ends no hold: as much time of the cluster must have passed since the put. */
+    private long nowMillis(WriteTime written) {
+        return Math.min(loop.wallMillis(), written.dateMillis() + loop.time().millis() - written.clusterMillis());
+    }
+
+    private ForbiddenException forbidden(StoredVersion version, String why) {
+        return new ForbiddenException("version " + version.id() + " of " + ManifestCommitter.name(key) + " " + why);
+    }
+}

@@ -1,0 +1,158 @@
+package io.keplerfs.files.commit;
+
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * The edit of a put or a delete. What becomes of the current version depends on the versioning of the bucket, as this node knows it
+ * when it makes the ballot.
+ *
+ * <pre>
+ *          OFF                     ON                SUSPENDED
+ * put      replaces the version    adds a version    replaces the version that is not versioned
+ * delete   leaves a tombstone      adds a marker     replaces that version by a marker
+ * </pre>
+ */
+public final class NewVersion implements HistoryEdit {
+    private final BucketCatalog buckets;
+    private final Loop loop;
+    private final Holds holds;
+    public final RegisterKey key;
+    public final VersionId id;
+    private final Manifest manifest;
+    private final WriteCondition condition;
+    /** Until when an outdated record of the bucket counts, because no newer one could be read. */
+    private volatile long excusedUntilNanos;
+
+    /** The time of the value that the first attempt was built on. */
+    private volatile OptionalLong firstBaseTime = OptionalLong.empty();
+
+    private volatile boolean versioned;
+    private volatile Optional<Boolean> existed = Optional.empty();
+
+    /** @param manifest of a marker for a delete */
+    public NewVersion(
+            BucketCatalog buckets,
+            Loop loop,
+            RegisterKey key,
+            VersionId id,
+            Manifest manifest,
+            WriteCondition condition) {
+        this.buckets = buckets;
+        this.loop = loop;
+        this.excusedUntilNanos = loop.nanoTime();
+        this.holds = new Holds(loop, key);
+        this.key = key;
+        this.id = id;
+        this.manifest = manifest;
+        this.condition = condition;
+        this.versioned = buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
+    }
+
+    /**
+     * A put without a condition takes a single round trip, and cannot know the stored fencing token. So the owners remember that
+     * beside the value.
+     */
+    @Override
+    public boolean isBlind() {
+        return condition.isNone()
+                && !isDelete()
+                && buckets.isFresh(key.bucket())
+                && !buckets.known(key.bucket()).keepsVersions();
+    }
+
+    /** A request can arrive so long after its repetition that its version is in a page by then. */
+    @Override
+    public List<VersionId> targets(History history) {
+        return versioning(history) == Versioning.ON ? List.of(id) : List.of(id, VersionId.NONE);
+    }
+
+    /** This node may have been paused or cut off since it read the bucket, and versioning may be on by now. */
+    @Override
+    public Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
+        boolean replaces = versioning(history) != Versioning.ON && history.hasUnversioned();
+        if (!replaces || buckets.isFresh(key.bucket()) || loop.nanoTime() - excusedUntilNanos < 0) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> buckets.require(key.bucket(), BucketCatalog.CHECK_TIMEOUT)
+                .thenRun(() -> excusedUntilNanos = loop.nanoTime() + BucketCatalog.CACHE_TIME.toNanos()));
+    }
+
+    @Override
+    public OptionalLong token() {
+        return condition.token();
+    }
+
+    /** A delete writes even if there is no file, because a fast write of it may not have been delivered yet. */
+    @Override
+    public History apply(RegisterValue current, History history) throws KeplerException {
+        if (firstBaseTime.isEmpty()) {
+            firstBaseTime = OptionalLong.of(current.time());
+        }
+        Holds.requireAllowed(buckets.known(key.bucket()), manifest.notes());
+        Versioning versioning = versioning(history);
+        Optional<StoredVersion> earlier = history.find(id);
+        if (earlier.isPresent()) {
+            versioned = earlier.get().versioned();
+            return history;
+        }
+        Optional<StoredVersion> file = history.newest().filter(newest -> !newest.isMarker());
+        condition.check(key, current, file);
+        versioned = versioning == Versioning.ON;
+        existed = Optional.of(file.isPresent());
+        Optional<StoredVersion> replaced = versioned ? Optional.empty() : history.find(VersionId.NONE);
+        if (replaced.isPresent()) {
+            holds.checkRemoval(replaced.get(), false);
+        }
+        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), condition.token());
+        return isDelete() && versioning == Versioning.OFF
+                ? new History(List.of())
+                : history.with(new StoredVersion(id, versioned, manifest.withToken(token)));
+    }
+
+    /** A version that is missing has never been there, unless a version was removed since the first attempt. */
+    @Override
+    public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
+            throws KeplerException {
+        if (history.find(id).isEmpty() && HistoryFormat.intactSince(current) > firstBaseTime.orElse(0)) {
+            throw doubt;
+        }
+        return apply(current, history);
+    }
+
+    /** The history can prove that this node's record of the bucket is outdated. */
+    private Versioning versioning(History history) {
+        Versioning known = buckets.known(key.bucket()).settings().versioning();
+        return known == Versioning.OFF && history.provesVersioning() ? Versioning.ON : known;
+    }
+
+    private boolean isDelete() {
+        return manifest.content() instanceof Manifest.Marker;
+    }
+
+    /** Describes the version after its commit. */
+    public FileInfo info() {
+        return manifest.info(key, id, versioned);
+    }
+
+    /** Whether there was a file. Empty if an earlier attempt was committed, so that the edit did not run. */
+    public Optional<Boolean> existed() {
+        return existed;
+    }
+}

@@ -1,0 +1,109 @@
+package io.keplerfs.files.content;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.PartInfo;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.Segment;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.values.ChunkId;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Serves one version of a file from this node. Thread-safe.
+ *
+ * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
+ */
+public record EmbeddedFileSnapshot(
+        ChunkReader reader,
+        FileInfo info,
+        Manifest manifest,
+        GetOptions options,
+        AsyncCalls calls,
+        Supplier<CompletableFuture<?>> recheck)
+        implements FileSnapshot {
+
+    @Override
+    public InputStream stream(long offset, long length) {
+        check(offset, length);
+        if (manifest.content() instanceof Manifest.Inline inline) {
+            return inline.stream(info, (int) offset, (int) length);
+        }
+        long end = offset + length;
+        return new ChunkStream(reader.loop(), calls.running(), new FileRangeReader(this, offset, end), offset, end);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> readAsync(long offset, int length) {
+        check(offset, length);
+        return calls.ordinary().read(() -> read(offset, length));
+    }
+
+    /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
+    private CompletableFuture<byte[]> read(long offset, int length) {
+        if (manifest.content() instanceof Manifest.Inline inline) {
+            return inline.read(info, (int) offset, length);
+        }
+        byte[] target = new byte[length];
+        FileRangeReader range = new FileRangeReader(this, offset, offset + length);
+        return readRest(range, ByteBuffer.wrap(target))
+                .thenApply(read -> target)
+                .whenComplete((bytes, failure) -> range.close());
+    }
+
+    @Override
+    public CompletableFuture<List<PartInfo>> partsAsync() {
+        return calls.ordinary().read(() -> segments().thenApply(all -> Segment.partsOf(all, info.modifiedAt())));
+    }
+
+    /** Reads only the index chunks of a joined file. */
+    private CompletableFuture<List<Segment>> segments() {
+        List<Segment> found =
+                new ArrayList<>(manifest.content() instanceof Manifest.Joined joined ? joined.segments() : List.of());
+        List<Manifest.JoinedTree.Index> indexes =
+                manifest.content() instanceof Manifest.JoinedTree tree ? tree.indexes() : List.of();
+        Function<Manifest.JoinedTree.Index, CompletableFuture<?>> add =
+                index -> reader.readWhole(index.chunk(), pin(), options.timeout())
+                        .thenAccept(bytes -> found.addAll(Segment.readAll(new WireReader(bytes))));
+        return reader.loop().forEach(indexes, add).thenApply(read -> found);
+    }
+
+    /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */
+    public CompletableFuture<List<ChunkId>> chunks(long from, int limit) {
+        return offsets()
+                .chunks(from, limit)
+                .thenApply(chunks -> chunks.stream().map(ChunkRef::id).toList());
+    }
+
+    private static CompletableFuture<ByteBuffer> readRest(FileRangeReader reader, ByteBuffer target) {
+        return reader.isAtEnd()
+                ? CompletableFuture.completedFuture(target)
+                : reader.next().thenCompose(piece -> readRest(reader, target.put(piece)));
+    }
+
+    private void check(long offset, long length) {
+        if (offset < 0 || length < 0 || offset > info.sizeBytes() - length) {
+            throw new IllegalArgumentException("bytes " + offset + " to " + (offset + length)
+                    + " do not lie within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
+        }
+    }
+
+    Pin pin() {
+        return new Pin(manifest.upload(), info.bucket(), info.key());
+    }
+
+    ChunkOffsets offsets() {
+        return new ChunkOffsets(reader, manifest, pin(), options);
+    }
+}

@@ -1,0 +1,265 @@
+package io.keplerfs.files.content;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.GetOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.cluster.replication.ChunkWrite;
+import io.keplerfs.cluster.replication.ReplicationQueue;
+import io.keplerfs.cluster.replication.StoredChunkPins;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Pins the chunks of one write at their owners, and remembers which owners lack which chunk. The chunks come from a {@link
+ * StreamChunker} or a {@link io.keplerfs.files.write.Join}. Confined to the loop.
+ */
+public final class Upload {
+    /** Most chunks in memory for which a last copy is still awaited. */
+    private static final int MOST_PENDING = 1000;
+
+    private final NodeContext node;
+    private final Loop loop;
+    private final Pin pin;
+    private final PutOptions options;
+    private final List<CompletableFuture<Void>> senders = new ArrayList<>();
+    private final List<PendingCopy> pending = new ArrayList<>();
+    private final Set<NodeId> hintedOwners = new TreeSet<>();
+    private final Set<NodeId> owners = new TreeSet<>();
+    /** Every node that may have a reference, also of chunks that never became durable. */
+    private final Set<NodeId> asked = new TreeSet<>();
+
+    private CompletableFuture<Void> hintsDurable = completedFuture(null);
+    private int fewestCopies = Integer.MAX_VALUE;
+
+    /** Stage of ownership when the first chunk was sent. */
+    private long firstStage = Long.MAX_VALUE;
+
+    private record PendingCopy(ChunkRef chunk, ChunkWrite write) {}
+
+    public Upload(NodeContext node, Pin pin, PutOptions options) {
+        this.node = node;
+        this.loop = node.loop();
+        this.pin = pin;
+        this.options = options;
+    }
+
+    /** Stores a stream to its end. Thread-safe. */
+    public CompletableFuture<Manifest> store(UploadSource source) {
+        return new StreamChunker(
+                        loop, node.disk(), node.workers(), node.limits().uploadBuffers(), this, ChunkId::of)
+                .store(source);
+    }
+
+    /** Stores one chunk. Completes when it is durable. Thread-safe. */
+    public CompletableFuture<ChunkRef> store(ByteBuffer bytes) {
+        return CompletableFuture.supplyAsync(
+                        () -> new ChunkRef(ChunkId.of(bytes), bytes.remaining()),
+                        node.workers().hashing())
+                .thenComposeAsync(
+                        chunk -> send(completedFuture(chunk.id()), bytes)
+                                .thenCompose(write -> write.durable().thenRun(() -> note(chunk, write)))
+                                .thenApply(noted -> chunk),
+                        loop::execute);
+    }
+
+    /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
+    CompletableFuture<ChunkWrite> send(CompletableFuture<ChunkId> id, ByteBuffer bytes) {
+        CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> withOwnership(
+                ownership -> node.chunkWriter().write(hash, bytes, pin, options.durability(), ownership)));
+        senders.removeIf(CompletableFuture::isDone);
+        senders.add(write.thenApply(this::noteAsked)
+                .thenCompose(ChunkWrite::finished)
+                .handle((done, failure) -> null));
+        return write;
+    }
+
+    /** Pins chunks that the cluster has already. Completes with those that too few of their owners hold. Thread-safe. */
+    public CompletableFuture<List<ChunkRef>> pinStored(List<ChunkRef> chunks) {
+        return withOwnership(ownership -> new StoredChunkPins(loop, node.rpc())
+                        .pin(chunks, pin, options.durability(), ownership)
+                        .thenApply(writes -> noteDurable(chunks, writes)))
+                .thenCompose(tooFewCopies -> tooFewCopies);
+    }
+
+    private List<ChunkRef> noteDurable(List<ChunkRef> chunks, Map<ChunkId, ChunkWrite> writes) {
+        List<ChunkRef> others = new ArrayList<>();
+        for (ChunkRef chunk : new LinkedHashSet<>(chunks)) {
+            ChunkWrite write = noteAsked(Objects.requireNonNull(writes.get(chunk.id())));
+            if (write.durable().isDone()) {
+                note(chunk, write);
+            } else {
+                others.add(chunk);
+            }
+        }
+        return others;
+    }
+
+    private ChunkWrite noteAsked(ChunkWrite write) {
+        asked.addAll(write.acked());
+        asked.addAll(write.lacking());
+        return write;
+    }
+
+    private <T> CompletableFuture<T> withOwnership(Function<Ownership, T> request) {
+        return node.views()
+                .awaitOwnership(options.timeout())
+                .thenApplyAsync(
+                        ownership -> {
+                            firstStage = Math.min(firstStage, ownership.stage());
+                            return request.apply(ownership);
+                        },
+                        loop::execute);
+    }
+
+    /** Records which owners have a durable chunk. */
+    void note(ChunkRef chunk, ChunkWrite write) {
+        Set<NodeId> acked = write.acked();
+        owners.addAll(acked);
+        owners.addAll(write.lacking());
+        fewestCopies = Math.min(fewestCopies, acked.size());
+        if (!write.lacking().isEmpty()) {
+            pending.add(new PendingCopy(chunk, write));
+        }
+        if (pending.size() >= MOST_PENDING) {
+            flushPending();
+        }
+    }
+
+    /**
+     * Queues hints for the chunks that slow owners still lack, so that the list stays short for files of any size. Most slow
+     * owners have caught up before. If the upload is abandoned later, its references are released at these owners too.
+     */
+    private void flushPending() {
+        pending.removeIf(copy -> copy.write().lacking().isEmpty());
+        if (pending.size() >= MOST_PENDING / 2) {
+            queue(hintsFor(pending));
+            pending.clear();
+        }
+    }
+
+    private CompletableFuture<Void> queue(List<QueueRow> tasks) {
+        hintsDurable = CompletableFuture.allOf(
+                hintsDurable, node.disk().durableUnlessDiskHangs(node.queue().add(tasks)));
+        tasks.stream().map(QueueRow::target).forEach(hintedOwners::add);
+        asked.addAll(hintedOwners);
+        return hintsDurable;
+    }
+
+    private List<QueueRow> hintsFor(List<PendingCopy> copies) {
+        List<QueueRow> tasks = new ArrayList<>();
+        for (PendingCopy copy : copies) {
+            Set<NodeId> lacking = copy.write().lacking();
+            int have = copy.write().acked().size();
+            Priority priority = Priority.ofCopiesLeft(have, have + lacking.size());
+            tasks.addAll(node.chunkHandoff().hints(copy.chunk(), pin, lacking, priority, "slow or down at upload"));
+        }
+        return tasks;
+    }
+
+    /** The owners that may still lack a chunk. */
+    public Set<NodeId> lackingOwners() {
+        Set<NodeId> lacking = new TreeSet<>(hintedOwners);
+        pending.forEach(copy -> lacking.addAll(copy.write().lacking()));
+        return lacking;
+    }
+
+    /**
+     * Begins to queue hints for the owners that lack a chunk. An owner that is still storing it gets a hint only if it fails or
+     * stays slow, and nobody waits for that hint. Nearly every put has such an owner.
+     */
+    void hintLacking() {
+        List<PendingCopy> missed = new ArrayList<>();
+        for (PendingCopy copy : pending) {
+            ChunkWrite write = copy.write();
+            if (write.awaited().isDone() || !write.lacking().stream().allMatch(node.rpc()::reachable)) {
+                missed.add(copy);
+            } else {
+                write.awaited().thenRun(() -> node.queue().add(hintsFor(List.of(copy))));
+            }
+        }
+        queue(hintsFor(missed));
+    }
+
+    /** Completes when the hints of {@link #hintLacking} are durable, and those for new owners. Thread-safe. */
+    CompletableFuture<Void> awaitHints(Manifest manifest) {
+        return hintNewOwners(manifest).thenComposeAsync(hinted -> hintsDurable, loop::execute);
+    }
+
+    /**
+     * Completes with the hints for the transaction that stores a fast write, when all others are durable. That transaction must
+     * stay short. Thread-safe.
+     */
+    public CompletableFuture<List<QueueRow>> hintsOfFastWrite(Manifest manifest) {
+        return awaitHints(manifest)
+                .thenComposeAsync(
+                        durable -> {
+                            List<QueueRow> last = hintsFor(pending);
+                            return last.size() > ReplicationQueue.ADDED_TOGETHER
+                                    ? queue(last).thenApply(queued -> List.<QueueRow>of())
+                                    : completedFuture(last);
+                        },
+                        loop::execute);
+    }
+
+    /** If ownership has moved since the first chunk, every new owner gets a hint for every chunk. */
+    private CompletableFuture<Void> hintNewOwners(Manifest manifest) {
+        return node.views()
+                .ownership()
+                .filter(now -> now.stage() != firstStage)
+                .map(now -> new ChunkOffsets(node.chunkReader(), manifest, pin, GetOptions.defaults())
+                        .hintAll(
+                                node.chunkHandoff(),
+                                now,
+                                Priority.MOVE,
+                                "ownership moved during the upload",
+                                this::queue))
+                .orElseGet(() -> completedFuture(null));
+    }
+
+    public Pin pin() {
+        return pin;
+    }
+
+    public PutOptions options() {
+        return options;
+    }
+
+    public Set<NodeId> owners() {
+        return owners;
+    }
+
+    /** Number of fsynced copies of the chunk that has the fewest. */
+    public int fewestCopies() {
+        return fewestCopies;
+    }
+
+    /** The upload will never be committed. Releases its references as soon as no chunk is under way any more. Thread-safe. */
+    void abandon() {
+        loop.execute(() ->
+                loop.when(CompletableFuture.allOf(senders.toArray(CompletableFuture[]::new)), (sent, never) -> {
+                    // A fast write is stored here, whether this node is an owner or not.
+                    asked.add(node.rpc().self());
+                    node.chunkHandoff().release(pin.upload(), asked);
+                }));
+    }
+}

@@ -1,0 +1,95 @@
+package io.keplerfs.files.content;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Commits the chunks of one upload to a register, and decides what becomes of their references. */
+public final class UploadCommit {
+    private final NodeContext node;
+    private final RunningUploads uploads;
+    private final RegisterKey register;
+    private final Upload upload;
+    private volatile boolean mayAppear;
+
+    UploadCommit(NodeContext node, RunningUploads uploads, RegisterKey register, Upload upload) {
+        this.node = node;
+        this.uploads = uploads;
+        this.register = register;
+        this.upload = upload;
+    }
+
+    public Upload upload() {
+        return upload;
+    }
+
+    /**
+     * The point of no return: from here on the chunks may be needed, even if this node crashes. The hints become durable meanwhile.
+     * Called on the loop, where it also completes.
+     *
+     * @param commit writes the register, under one of these ballots
+     */
+    public CompletableFuture<ChangeResult.Done> run(
+            VersionId version, Manifest manifest, Function<BallotWindow, CompletableFuture<ChangeResult.Done>> commit) {
+        mayAppear = true;
+        upload.hintLacking();
+        return commit.apply(UploadIdGenerator.commitBallots(
+                        manifest.upload(), node.limits().longestUpload()))
+                .exceptionallyCompose(
+                        failure -> failedFuture(outcome(version, manifest, CompletionFailures.unwrap(failure))))
+                .thenCompose(done -> upload.awaitHints(manifest)
+                        .exceptionallyCompose(failure -> failedFuture(ManifestCommitter.notRecorded(version, failure)))
+                        .thenApplyAsync(hinted -> done, node.loop()::execute))
+                .whenComplete((done, failure) -> {
+                    if (done != null && Manifest.isOf(done.value(), manifest.upload())) {
+                        node.chunkHandoff().references().confirm(manifest.upload(), upload.owners());
+                    } else if (mayAppear) {
+                        // The outcome is unknown, an earlier try was committed with chunks of its own, or a later write
+                        // was first.
+                        node.queue()
+                                .add(List.of(ReleaseTask.ended(
+                                        node.queue(), register, version, manifest, node.nowMillis())));
+                    }
+                });
+    }
+
+    /** Only a refusal proves that the chunks are not needed. */
+    private Throwable outcome(VersionId version, Manifest manifest, @Nullable Throwable failure) {
+        if (failure instanceof KeplerException && !(failure instanceof IndeterminateException)) {
+            mayAppear = false;
+            return failure;
+        }
+        // Nobody waits for these hints, but the file needs them if it appears.
+        upload.awaitHints(manifest);
+        String unknown = "the outcome of the commit of version " + version + " is unknown (" + failure + ")";
+        return failure instanceof IndeterminateException
+                ? failure
+                : new IndeterminateException(unknown + ". It may still appear. Repeating it is safe", version, failure);
+    }
+
+    /** For a fast write. One in doubt may still be delivered at any time, so only the age of its references ends it. */
+    public void keepReferences() {
+        mayAppear = true;
+    }
+
+    /** Called once, whether the upload was committed or not. */
+    public void end() {
+        uploads.end(upload);
+        if (!mayAppear) {
+            upload.abandon();
+        }
+    }
+}

@@ -1,0 +1,294 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the running calls of the application. A node that closes lets them finish for a while, then fails the rest. Thread-safe.
+ *
+ * <p>To close a node, call {@link #drain}, take the node off the network so that the other calls fail by themselves, call
+ * {@link #end}, stop the loop and the store, and call {@link #cutOff}.
+ *
+ * <p>A write that is cut off fails with {@link IndeterminateException} if it may have been sent.
+ */
+public final class ApplicationCalls {
+    private static final Logger log = LoggerFactory.getLogger(ApplicationCalls.class);
+
+    private enum State {
+        OPEN,
+        DRAINING,
+        ENDED
+    }
+
+    private final String node;
+    private final CallWatcher watcher;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition callEnded = lock.newCondition();
+    /** The action that cuts each async call off. Accessed under the lock. */
+    private final Set<Runnable> async = new HashSet<>();
+    /** Accessed under the lock. */
+    private final Set<Blocking> blocking = new HashSet<>();
+    /** Changed under the lock. */
+    private volatile State state = State.OPEN;
+
+    /** @param label name of the node, for messages */
+    public ApplicationCalls(String label) {
+        this(label, CallWatcher.NONE);
+    }
+
+    public ApplicationCalls(String label, CallWatcher watcher) {
+        this.node = "node " + label;
+        this.watcher = watcher;
+    }
+
+    /** Starts a call, and tells the watcher of its end before any callback of the application can delay that. */
+    public <T> CompletableFuture<T> watched(String name, String bucket, String key, AsyncCalls.Call<T> call)
+            throws InvalidRequestException {
+        var end = watcher.begin(name, bucket, key);
+        if (end == null) {
+            return call.start();
+        }
+        try {
+            return call.start().whenComplete(end);
+        } catch (InvalidRequestException | RuntimeException refused) {
+            end.accept(null, refused);
+            throw refused;
+        }
+    }
+
+    /** Work on the thread of the caller. */
+    public interface Work<T> {
+        T run() throws IOException;
+    }
+
+    /** One blocking call. Its fields are accessed under the lock. */
+    private static final class Blocking {
+        private final Thread thread = Thread.currentThread();
+        /** How many running calls end only after this one: itself, and the async put that it reads a stream for. */
+        private final int calls;
+
+        private boolean interrupted;
+
+        Blocking(int calls) {
+            this.calls = calls;
+        }
+
+        /** The stream of a put may itself close the node. It is not interrupted then. */
+        void cutOff() {
+            if (thread != Thread.currentThread() && !thread.isInterrupted()) {
+                interrupted = true;
+                thread.interrupt();
+            }
+        }
+    }
+
+    /** The outcome of a read that is cut off. */
+    public Supplier<KeplerException> reading() {
+        return this::closed;
+    }
+
+    /**
+     * The outcome of a write that is cut off.
+     *
+     * @param version completes with the id of the write before anything is sent
+     */
+    public Supplier<KeplerException> writing(CompletableFuture<VersionId> version) {
+        return () -> {
+            if (!version.isDone() || version.isCompletedExceptionally()) {
+                return closed();
+            }
+            VersionId id = version.join();
+            return new IndeterminateException(
+                    node + " was closed before the write had ended. It may still appear. Repeating version " + id
+                            + " is safe",
+                    id);
+        };
+    }
+
+    UnavailableException closed() {
+        return UnavailableException.closed(node + " is closed", null);
+    }
+
+    boolean hasEnded() {
+        return state == State.ENDED;
+    }
+
+    /**
+     * Runs an async call. Its future always completes, with an {@link UnavailableException} at once if the node is closing.
+     *
+     * @param result the future to complete
+     * @param callbacks where the future completes, because everything that the application has added to it runs there
+     */
+    <T> CompletableFuture<T> track(
+            CompletableFuture<T> result,
+            Executor callbacks,
+            Supplier<KeplerException> ifCutOff,
+            Supplier<CompletableFuture<T>> call) {
+        Runnable cutOff = () -> callbacks.execute(() -> result.completeExceptionally(ifCutOff.get()));
+        if (!begin(async, cutOff, State.OPEN)) {
+            return CompletableFuture.failedFuture(closed());
+        }
+        try {
+            call.get().whenComplete((value, failure) -> {
+                end(async, cutOff);
+                if (failure == null) {
+                    callbacks.execute(() -> result.complete(value));
+                } else {
+                    Throwable outcome = outcome(failure, ifCutOff);
+                    callbacks.execute(() -> result.completeExceptionally(outcome));
+                }
+            });
+        } catch (RejectedExecutionException closing) {
+            end(async, cutOff);
+            result.completeExceptionally(outcome(closing, ifCutOff));
+        } catch (RuntimeException | Error bug) {
+            end(async, cutOff);
+            throw bug;
+        }
+        return result;
+    }
+
+    /** Runs a blocking call. */
+    public <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
+        return run(ifCutOff, work, State.OPEN, new Blocking(1));
+    }
+
+    /** Runs a part of something that began earlier, such as the next read of a stream. Allowed until the node has ended. */
+    public <T> T carryOn(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
+        return run(ifCutOff, work, State.DRAINING, new Blocking(1));
+    }
+
+    /** Runs a part of an async call. Allowed until the node has ended. */
+    <T> T carryOnAsync(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
+        return run(ifCutOff, work, State.DRAINING, new Blocking(2));
+    }
+
+    private <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work, State latest, Blocking call)
+            throws IOException {
+        if (!begin(blocking, call, latest)) {
+            throw closed();
+        }
+        try {
+            return work.run();
+        } catch (IOException | RuntimeException failure) {
+            Throwable outcome = outcome(failure, ifCutOff);
+            if (outcome instanceof IOException ended) {
+                throw ended;
+            }
+            throw failure;
+        } finally {
+            end(blocking, call);
+            if (call.interrupted) {
+                // This node has interrupted the thread to end the call. The application must not take it for an
+                // interrupt of its own.
+                Thread.interrupted();
+            }
+        }
+    }
+
+    private <C> boolean begin(Set<C> calls, C call, State latest) {
+        lock.lock();
+        try {
+            return state.compareTo(latest) <= 0 && calls.add(call);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private <C> void end(Set<C> calls, C call) {
+        lock.lock();
+        try {
+            calls.remove(call);
+            callEnded.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The failure for the caller. When the node has ended, its parts fail in ways that only this class can explain. */
+    private Throwable outcome(Throwable thrown, Supplier<KeplerException> ifCutOff) {
+        Throwable failure = CompletionFailures.unwrap(thrown);
+        if (failure instanceof RejectedExecutionException) {
+            return UnavailableException.closed(node + " is closed", failure);
+        }
+        boolean explained = failure instanceof KeplerException && !(failure.getCause() instanceof InterruptedException);
+        if (failure == null || explained || !hasEnded()) {
+            return failure == null ? thrown : failure;
+        }
+        KeplerException outcome = ifCutOff.get();
+        outcome.addSuppressed(failure);
+        return outcome;
+    }
+
+    /** Refuses new calls, and waits for the running ones for at most this time. */
+    public void drain(Duration longest) {
+        become(State.DRAINING, longest);
+    }
+
+    /** Waits once more for at most this time. From then on, running calls cannot go on either. */
+    public void end(Duration longest) {
+        become(State.DRAINING, longest);
+        become(State.ENDED, Duration.ZERO);
+    }
+
+    private void become(State next, Duration longest) {
+        lock.lock();
+        try {
+            state = next;
+            long left = longest.toNanos();
+            while (left > 0 && async.size() + blocking.size() > callsOfThisThread()) {
+                left = callEnded.awaitNanos(left);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Calls that end only after this thread has closed the node, because their stream or progress function closes it. */
+    private int callsOfThisThread() {
+        return blocking.stream()
+                .filter(call -> call.thread == Thread.currentThread())
+                .mapToInt(call -> call.calls)
+                .sum();
+    }
+
+    /**
+     * Ends every call that still runs: futures fail, blocked threads are interrupted. Call it only after the loop and the store
+     * have ended. Otherwise an upload that is interrupted in its commit would release the chunks of a file that may still
+     * appear.
+     */
+    public void cutOff() {
+        List<Runnable> futures;
+        lock.lock();
+        try {
+            state = State.ENDED;
+            if (async.size() + blocking.size() > 0) {
+                log.warn("{} is closed, and {} running calls are cut off", node, async.size() + blocking.size());
+            }
+            blocking.forEach(Blocking::cutOff);
+            futures = List.copyOf(async);
+        } finally {
+            lock.unlock();
+        }
+        futures.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,73 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.Waiting;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Starts the application's async calls and completes their futures. Thread-safe.
+ *
+ * @param callbacks completes futures that the application may add callbacks to
+ * @param completion completes the futures of these calls
+ */
+public record AsyncCalls(ApplicationCalls running, Registers registers, Executor callbacks, Executor completion) {
+    public AsyncCalls(ApplicationCalls running, Registers registers, Executor callbacks) {
+        this(running, registers, callbacks, callbacks);
+    }
+
+    /** Completes futures on the thread that ends the call, often the loop. For a caller that only waits for one call. */
+    public AsyncCalls direct() {
+        return new AsyncCalls(running, registers, callbacks, Runnable::run);
+    }
+
+    /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
+    public AsyncCalls ordinary() {
+        return new AsyncCalls(running, registers, callbacks);
+    }
+
+    /** Starts a call, or refuses its arguments. */
+    public interface Call<T> {
+        CompletableFuture<T> start() throws InvalidRequestException;
+    }
+
+    /** Starts a write with this id, or refuses its arguments. */
+    public interface Write<T> {
+        CompletableFuture<T> start(VersionId version) throws InvalidRequestException;
+    }
+
+    public <T> CompletableFuture<T> read(Call<T> call) {
+        return running.track(new CompletableFuture<>(), completion, running.reading(), () -> start(call));
+    }
+
+    public <T> CompletableFuture<T> write(Write<T> write) {
+        return write(Optional.empty(), write);
+    }
+
+    /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
+    public <T> CompletableFuture<T> write(Optional<VersionId> chosen, Write<T> write) {
+        CompletableFuture<VersionId> version = registers.chosenOrNewVersion(chosen);
+        return running.track(
+                new Waiting.Write<>(version),
+                completion,
+                running.writing(version),
+                () -> version.thenCompose(id -> start(() -> write.start(id))));
+    }
+
+    /** Starts a put that gets its id later, when its commit begins. */
+    public <T> CompletableFuture<T> upload(UploadSource source, Call<T> put) {
+        return running.track(
+                new Waiting.Write<>(source.commit()), completion, running.writing(source.commit()), () -> start(put));
+    }
+
+    private static <T> CompletableFuture<T> start(Call<T> call) {
+        try {
+            return call.start();
+        } catch (InvalidRequestException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+}

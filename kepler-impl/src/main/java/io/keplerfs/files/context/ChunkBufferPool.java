@@ -1,0 +1,84 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.BufferPool;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Lends chunk buffers to the uploads of a node. Their number is limited, so uploads of any size and any number cannot exhaust
+ * the memory. Thread-safe.
+ */
+public final class ChunkBufferPool {
+    private final int sizeBytes;
+    private final int count;
+    private final Path directory;
+    private final AsyncSemaphore permits;
+    /** One permit for each buffer that may be replaced while slow owners still read it. */
+    private final Semaphore replacements;
+
+    private final ConcurrentLinkedQueue<ByteBuffer> idle = new ConcurrentLinkedQueue<>();
+
+    /** @param directory for the bytes of slow uploads, which get no buffer */
+    public ChunkBufferPool(int sizeBytes, int count, Path directory) {
+        this.sizeBytes = sizeBytes;
+        this.count = count;
+        this.directory = directory;
+        this.replacements = new Semaphore(count);
+        this.permits = new AsyncSemaphore(
+                count,
+                "no chunk buffer became free: too many uploads run on this node, its peers are too slow, or its disk has no room for slow uploads");
+    }
+
+    public int sizeBytes() {
+        return sizeBytes;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Completes with an empty buffer. Fails with {@link UnavailableException} if none becomes free in time. */
+    public CompletableFuture<ByteBuffer> acquire(Loop loop, Duration timeout) {
+        return permits.acquire(loop, timeout).thenApply(permit -> {
+            ByteBuffer buffer = idle.poll();
+            return buffer == null ? BufferPool.SHARED.take(sizeBytes).bytes() : buffer.clear();
+        });
+    }
+
+    /** Whether an upload waits for a buffer. */
+    boolean isAwaited() {
+        return permits.waiters() > 0;
+    }
+
+    /** Whether several uploads wait for each buffer. */
+    public boolean isCrowded() {
+        return permits.waiters() >= 4 * count;
+    }
+
+    public void release(ByteBuffer buffer) {
+        idle.add(buffer);
+        permits.release();
+    }
+
+    /**
+     * Lends a new buffer in place of this one, which is still read and then kept for the next replacement. If as many as the
+     * pool has are replaced already, this one comes back when it is not read any more.
+     */
+    public void replace(ByteBuffer buffer, CompletableFuture<Void> unread) {
+        if (!unread.isDone() && replacements.tryAcquire()) {
+            permits.release();
+            unread.thenRun(() -> {
+                idle.add(buffer);
+                replacements.release();
+            });
+        } else {
+            unread.thenRun(() -> release(buffer));
+        }
+    }
+}

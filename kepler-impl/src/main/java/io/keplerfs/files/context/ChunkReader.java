@@ -1,0 +1,38 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.cluster.replication.ChunkFetcher;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.Pin;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Reads chunks from this node or any other that has a good copy. Thread-safe.
+ *
+ * @param readPermits one permit per chunk that readers hold in memory
+ * @param smallReads one permit per small read that is on its way
+ */
+public record ChunkReader(
+        Loop loop, Views views, ChunkFetcher fetcher, Semaphore readPermits, AsyncSemaphore smallReads) {
+    /**
+     * Reads a range of a chunk.
+     *
+     * @param pin the file that the chunk is read for
+     * @param verify whether the hash of the whole chunk is checked too
+     */
+    public CompletableFuture<LentBuffer> read(
+            ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Duration timeout) {
+        return views.awaitOwnership(timeout)
+                .thenCompose(known -> fetcher.fetch(chunk, pin, offset, length, verify, known));
+    }
+
+    /** Copies a whole chunk to the heap, and checks its hash. */
+    public CompletableFuture<ByteBuffer> readWhole(ChunkRef chunk, Pin pin, Duration timeout) {
+        return read(chunk, pin, 0, chunk.sizeBytes(), true, timeout).thenApply(LentBuffer::copyAndRelease);
+    }
+}

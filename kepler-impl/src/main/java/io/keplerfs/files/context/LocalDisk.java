@@ -1,0 +1,86 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Pages;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Reads and writes the tables of this node, and notices when its disk hangs. Thread-safe. */
+public record LocalDisk(Loop loop, Rpc rpc, Store store) {
+    private static final int PAGE = 100;
+    private static final Duration CHECK_DISK = Duration.ofSeconds(1);
+
+    /** Runs a transaction without a result. */
+    public CompletableFuture<Void> write(Consumer<Store.Transaction> change) {
+        return store.write(tables -> {
+            change.accept(tables);
+            return null;
+        });
+    }
+
+    /** Works on this node's live registers in the buckets with this prefix, some at a time and on the loop. */
+    public CompletableFuture<Void> forEachPage(
+            String bucketPrefix, Function<List<RegisterRow>, CompletableFuture<?>> work) {
+        RegisterKey first = new RegisterKey(bucketPrefix, 0, "");
+        return Pages.<RegisterRow, RegisterKey>forEach(
+                loop,
+                PAGE,
+                RegisterRow::key,
+                cursor -> read(tables -> tables.registersAfter(cursor == null ? first : cursor, PAGE).stream()
+                        .takeWhile(row -> row.key().bucket().startsWith(bucketPrefix))
+                        .toList()),
+                rows -> work.apply(rows.stream().filter(RegisterRow::live).toList()));
+    }
+
+    /** Reads the tables of this node. Fails with {@link UnavailableException}. */
+    public <T> CompletableFuture<T> read(Function<Store.Snapshot, T> query) {
+        String problem = "this node cannot read its disk";
+        CompletableFuture<T> found = store.read(query)
+                .exceptionallyCompose(Futures.translate(
+                        IOException.class,
+                        broken -> new UnavailableException(problem + ": " + broken.getMessage(), broken)));
+        ifDiskHangs(
+                found,
+                () -> found.completeExceptionally(new UnavailableException(problem + ", which does not answer")));
+        return found;
+    }
+
+    /**
+     * Completes when this note is durable, or when the disk of this node hangs. It is written when the disk answers again. If
+     * the node crashes before, anti-entropy finds the missing copies later.
+     */
+    public CompletableFuture<Void> durableUnlessDiskHangs(CompletableFuture<Void> note) {
+        ifDiskHangs(note, () -> note.complete(null));
+        return note;
+    }
+
+    /** Runs the action if this node's disk hangs before the work is done. */
+    public void ifDiskHangs(CompletableFuture<?> work, Runnable action) {
+        if (work.isDone()) {
+            return;
+        }
+        if (answers()) {
+            loop.schedule(CHECK_DISK, () -> ifDiskHangs(work, action));
+        } else {
+            action.run();
+        }
+    }
+
+    boolean answers() {
+        return rpc.reachable(rpc.self());
+    }
+
+    boolean hasRoomForNew(int bytes) {
+        return store.usage().hasRoomForNew(bytes);
+    }
+}

@@ -1,0 +1,74 @@
+package io.keplerfs.files.context;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.base.Preconditions;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Registers.OfferResult;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.replication.ReplicationQueue;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Brings the newest value of a register to an owner that lacks it. The value is delivered as a late accept, which is always
+ * safe.
+ *
+ * <pre>
+ * queue task "manifest"  id: register
+ * </pre>
+ */
+public record ManifestCatchUp(Views views, RegisterReader reader, ReplicationQueue queue) {
+    private static final String MANIFEST = "manifest";
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** Delivers the queued values from now on. Called once. */
+    public void start() {
+        queue.handle(MANIFEST, this::deliver);
+    }
+
+    /** Records durably that these owners lack the newest value. Thread-safe. */
+    public CompletableFuture<Void> hint(RegisterKey key, Collection<NodeId> owners, String reason) {
+        if (owners.isEmpty()) {
+            return completedFuture(null);
+        }
+        byte[] id = new WireWriter().register(key).toBytes();
+        long epoch = views.ownership().map(o -> o.newest().epoch()).orElse(0L);
+        List<QueueRow> tasks = owners.stream()
+                .map(owner -> queue.task(MANIFEST, id, owner, epoch, reason))
+                .toList();
+        return queue.add(tasks);
+    }
+
+    private CompletableFuture<Void> deliver(QueueRow task) {
+        RegisterKey key = new WireReader(task.id()).register();
+        // This node's own copy may be older than the value that the owner lacks.
+        return reader.read(key)
+                .thenCompose(
+                        found -> found.ballot().isZero() ? completedFuture(null) : offer(key, found, task.target()));
+    }
+
+    /** An owner refuses if it has promised a later ballot. A full round gets past a ballot that was never completed. */
+    private CompletableFuture<Void> offer(RegisterKey key, ReadResult found, NodeId target) {
+        Registers registers = reader.registers();
+        return registers
+                .offer(key, found.ballot(), found.value(), target, TIMEOUT)
+                .thenCompose(offered -> {
+                    CompletableFuture<?> round = offered == OfferResult.REFUSED
+                            ? registers.writeAgain(key, BallotWindow.ANY, TIMEOUT)
+                            : completedFuture(null);
+                    // A new round may have missed the target. So the task is retried, with the new ballot.
+                    return round.thenRun(
+                            () -> Preconditions.checkState(offered == OfferResult.TAKEN, "offer %s", offered));
+                });
+    }
+}

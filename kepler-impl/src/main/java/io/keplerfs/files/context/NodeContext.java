@@ -1,0 +1,92 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.replication.ChunkHandoff;
+import io.keplerfs.cluster.replication.ChunkWriter;
+import io.keplerfs.cluster.replication.ReplicationQueue;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.Store;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+
+/**
+ * The parts of a node that file operations use. Only a class that coordinates most of them takes the whole context.
+ *
+ * @param loop thread of the protocol state
+ * @param rpc calls to other nodes
+ * @param store disk of this node
+ * @param views current ownership
+ * @param registers one register per key
+ * @param chunkWriter sends new chunks to their owners
+ * @param chunkHandoff brings chunks to owners that lack them
+ * @param queue durable tasks for this node and others
+ * @param workers threads for work that takes long
+ * @param limits sizes and retention times
+ */
+public record NodeContext(
+        Loop loop,
+        Rpc rpc,
+        Store store,
+        Views views,
+        Registers registers,
+        ChunkWriter chunkWriter,
+        ChunkHandoff chunkHandoff,
+        ReplicationQueue queue,
+        Workers workers,
+        Limits limits) {
+
+    /**
+     * Threads for work that takes long.
+     *
+     * @param hashing as many threads as processors, for tasks that compute and never wait
+     * @param blocking threads for the streams of callers. Their tasks may wait for hashing, never the other way round
+     * @param spooling a thread for the temporary files of slow uploads
+     */
+    public record Workers(Executor hashing, Executor blocking, Executor spooling) {}
+
+    /**
+     * Sizes and retention times.
+     *
+     * @param chunkSizeBytes size of the chunks that files are cut into
+     * @param inlineLimitBytes largest file that is stored within its manifest
+     * @param uploadBuffers chunk buffers of all uploads
+     * @param readPermits one permit per chunk that readers hold in memory
+     * @param smallReads one permit per small read that is on its way
+     * @param listings one permit per listing that fetches its entries
+     * @param longestUpload time after which an upload can no longer be committed. It must be the same on every node
+     * @param conflictRetention time for which the losing version of a conflict is kept
+     * @param tombstoneRetention shortest time for which a tombstone is kept
+     * @param cursorLife time for which the cursor of a change feed can be used
+     */
+    public record Limits(
+            int chunkSizeBytes,
+            int inlineLimitBytes,
+            ChunkBufferPool uploadBuffers,
+            Semaphore readPermits,
+            AsyncSemaphore smallReads,
+            AsyncSemaphore listings,
+            Duration longestUpload,
+            Duration conflictRetention,
+            Duration tombstoneRetention,
+            Duration cursorLife) {}
+
+    /** The time of the cluster. */
+    public long nowMillis() {
+        return loop.time().millis();
+    }
+
+    public LocalDisk disk() {
+        return new LocalDisk(loop, rpc, store);
+    }
+
+    public RegisterReader registerReader() {
+        return new RegisterReader(views, registers);
+    }
+
+    public ChunkReader chunkReader() {
+        return new ChunkReader(loop, views, chunkHandoff.fetcher(), limits.readPermits(), limits.smallReads());
+    }
+}

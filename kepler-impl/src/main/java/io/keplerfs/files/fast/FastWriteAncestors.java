@@ -1,0 +1,52 @@
+package io.keplerfs.files.fast;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.lookup.SeenVersions;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Finds the versions that a fast write names as its ancestors. Thread-safe. */
+record FastWriteAncestors(Loop loop, SeenVersions seen) {
+
+    /** @param isRetry whether the write may have been done before */
+    List<RegisterValue.PastWrite> of(Store.Snapshot tables, RegisterKey key, RegisterValue written, boolean isRetry) {
+        return known(tables, key, latestKnown(written, isRetry));
+    }
+
+    /**
+     * If the request comes late, this node can know versions that are newer. The clocks of nodes differ a little. After a crash
+     * the ballots of versions are ahead of the time, so they tell nothing about a write that was taken just now.
+     */
+    private long latestKnown(RegisterValue written, boolean isRetry) {
+        long latest = Manifest.writtenOf(written).clusterMillis() + (isRetry ? 0 : Registers.NEW.toMillis() / 2);
+        return latest >= loop.time().millis() ? Long.MAX_VALUE : latest;
+    }
+
+    /** The versions that the writer has probably seen, latest first: the one that this node shows, and those before it. */
+    private List<RegisterValue.PastWrite> known(Store.Snapshot tables, RegisterKey key, long latestMillis) {
+        Set<RegisterValue.PastWrite> versions = new LinkedHashSet<>();
+        RegisterValue shown = CurrentVersionReader.localValue(tables, key);
+        if (!shown.isNone()) {
+            versions.add(shown.asPastWrite());
+        }
+        if (CurrentVersionReader.pendingWrite(tables, key, shown.id()).isPresent()) {
+            versions.addAll(shown.ancestors());
+        }
+        seen.of(key).ifPresent(versions::add);
+        versions.removeIf(version -> version.millis() > latestMillis);
+        List<RegisterValue.PastWrite> known = new ArrayList<>(versions);
+        while (known.size() > RegisterValue.MAX_ANCESTORS) {
+            // The last version came from the owners. The others were written here since.
+            known.remove(known.size() - 2);
+        }
+        return known;
+    }
+}

@@ -1,0 +1,437 @@
+package io.keplerfs.files.fast;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.base.Ticker;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Sets;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.content.ReleaseTask;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.lookup.SeenVersions;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores writes with {@code durability=fast} on this node, and delivers them to their registers in the background. Until then
+ * they are pending writes.
+ *
+ * <p>A pending write names as its ancestors the versions that this node knew when it took the write. At delivery, the earlier
+ * of two versions has to give way. It is kept as a conflict unless the later one was written in knowledge of it. That is so if
+ * the later one names it as an ancestor, or if this node took both writes. A write that is delivered at once counts as an
+ * ordinary put, which replaces the current version unseen.
+ *
+ * <p>If the register is empty and the write is older than an eviction of this node, the write is kept as a conflict too,
+ * because the file may have been deleted long ago ({@link FastWriteAgeCheck}).
+ *
+ * <pre>
+ * queue task "intent"  id: register | version     deliver this pending write (target: this node)
+ * </pre>
+ */
+public final class FastWrites {
+    private static final String INTENT = "intent";
+    private static final String MUST_BE_KEPT = "the current version must be kept as a conflict first";
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** A first delivery within this time was not held up. An ordinary put may wait as long for a slow owner. */
+    private static final Duration AT_ONCE = Duration.ofSeconds(2);
+
+    private static final Logger log = LoggerFactory.getLogger(FastWrites.class);
+
+    private final NodeContext node;
+    private final HybridClock clock;
+    private final FastWriteReupload reupload;
+    private final FastWriteAgeCheck membershipCheck;
+    private final ConflictStore conflicts;
+    private final SeenVersions seen;
+    private final HistoryDelivery histories;
+    /**
+     * Pending writes that a later write through this node has replaced. Some may be on their way to their owners all the same,
+     * and the list of ancestors is too short to name them all. A delivery takes seconds, and 10,000 overwrites are a megabyte.
+     */
+    private final Set<VersionId> recentOverwrites = Collections.newSetFromMap(CacheBuilder.newBuilder()
+            .maximumSize(10_000)
+            .<VersionId, Boolean>build()
+            .asMap());
+    /** Pending writes of this run that are younger than {@link #AT_ONCE}. */
+    private final Set<VersionId> takenJustNow;
+    /** Keys with a pending write, and perhaps some without. It saves ordinary puts a look into the store. */
+    private final Set<RegisterKey> keysWithPending = ConcurrentHashMap.newKeySet();
+
+    private final FastWriteReferences uploads;
+
+    /**
+     * One attempt to deliver a pending write.
+     *
+     * @param since see {@link FastWriteAgeCheck#since}
+     * @param former the rules for a write of a former cluster, empty for any other
+     */
+    private record Attempt(
+            PendingWriteRow pending,
+            RegisterValue value,
+            Optional<Long> since,
+            Optional<FormerClusterRules> former,
+            boolean firstTry) {
+        static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
+            RegisterValue value = RegisterValue.decode(pending.value());
+            Optional<Long> since = FastWriteAgeCheck.since(tables, value);
+            return new Attempt(pending, value, since, FormerClusterRules.of(ages, tables, value), task.attempts() == 0);
+        }
+
+        Attempt reuploaded(PendingWriteRow row) {
+            return new Attempt(row, RegisterValue.decode(row.value()), since, former, firstTry);
+        }
+    }
+
+    public FastWrites(
+            NodeContext node,
+            HybridClock clock,
+            ConflictStore conflicts,
+            SeenVersions seen,
+            HistoryDelivery histories) {
+        this.histories = histories;
+        this.node = node;
+        this.clock = clock;
+        this.uploads =
+                new FastWriteReferences(node.loop(), node.views(), node.limits().conflictRetention());
+        this.reupload = new FastWriteReupload(node, clock, uploads);
+        this.membershipCheck = new FastWriteAgeCheck(
+                node.loop(), node.views(), node.rpc().self(), node.limits().tombstoneRetention());
+        this.conflicts = conflicts;
+        this.seen = seen;
+        this.takenJustNow = Collections.newSetFromMap(CacheBuilder.newBuilder()
+                .expireAfterWrite(AT_ONCE)
+                .ticker(new Ticker() {
+                    @Override
+                    public long read() {
+                        return node.loop().nanoTime();
+                    }
+                })
+                .<VersionId, Boolean>build()
+                .asMap());
+        node.queue().handle(INTENT, this::deliver);
+    }
+
+    /** The uploads that pending writes need on this node. */
+    public FastWriteReferences uploads() {
+        return uploads;
+    }
+
+    FastWriteAgeCheck ageCheck() {
+        return membershipCheck;
+    }
+
+    /** Queues every pending write of earlier runs, even if its task was lost. Thread-safe. Called once. */
+    public void start() {
+        CompletableFuture<Integer> queued = node.store().write(tables -> {
+            List<PendingWriteRow> allPending = tables.pendingWrites((String) null);
+            allPending.forEach(pending -> tables.enqueue(task(pending.key(), pending.id())));
+            allPending.forEach(pending -> keysWithPending.add(pending.key()));
+            allPending.forEach(pending -> uploads.add(RegisterValue.decode(pending.value())));
+            uploads.loaded();
+            return allPending.size();
+        });
+        queued.whenComplete((found, failure) -> {
+            if (failure != null) {
+                log.warn("fast writes of earlier runs cannot be read. Check this node's disk and restart it", failure);
+            } else if (found > 0) {
+                log.info("{} fast writes of earlier runs wait for their delivery", found);
+                node.queue().wakeUp();
+            }
+        });
+    }
+
+    /**
+     * Makes the write durable on this node.
+     *
+     * @param isRetry whether the write may have been done before. Then its writer knew nothing that is newer than its id
+     * @param more further changes for the same transaction
+     * @return the value that local reads return from now on
+     */
+    public CompletableFuture<RegisterValue> write(
+            RegisterKey key,
+            VersionId version,
+            boolean isRetry,
+            ChangeFunction.Write write,
+            Consumer<Store.Transaction> more) {
+        return clock.nextReserved().thenCompose(ballot -> {
+            CompletableFuture<RegisterValue> stored = node.store().write(tables -> {
+                RegisterValue unrelated =
+                        new RegisterValue(version, ballot.time(), List.of(), 0, write.tombstone(), write.payload());
+                List<RegisterValue.PastWrite> known =
+                        new FastWriteAncestors(node.loop(), seen).of(tables, key, unrelated, isRetry);
+                RegisterValue value =
+                        new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
+                removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
+                uploads.add(value);
+                takenJustNow.add(version);
+                FastWriteAgeCheck.note(tables, ballot.time());
+                add(tables, new PendingWriteRow(key, version, ballot, value.encode()));
+                more.accept(tables);
+                return value;
+            });
+            node.disk()
+                    .ifDiskHangs(
+                            stored, () -> stored.completeExceptionally(new IOException("its disk does not answer")));
+            return stored.exceptionallyCompose(
+                            failure -> failedFuture(mayBeStored(version, CompletionFailures.unwrap(failure))))
+                    .whenComplete((durable, failure) -> node.queue().wakeUp());
+        });
+    }
+
+    /** Makes a value a pending write, and queues its delivery. */
+    void add(Store.Transaction tables, PendingWriteRow pending) {
+        keysWithPending.add(pending.key());
+        tables.putPendingWrite(pending);
+        tables.enqueue(task(pending.key(), pending.id()));
+    }
+
+    /** Removes pending writes that a later write through this node knew. No other node has seen them. */
+    private void removeOverwritten(Store.Transaction tables, RegisterKey key, Predicate<PendingWriteRow> overwritten) {
+        tables.pendingWrites(key).stream()
+                .filter(overwritten)
+                .filter(pending -> !histories.takes(key, RegisterValue.decode(pending.value())))
+                .forEach(pending -> {
+                    recentOverwrites.add(pending.id());
+                    tables.removePendingWrite(key, pending.id());
+                    // Its delivery may be under way. So the register is asked a little later whether its chunks can go.
+                    Manifest.ifChunked(RegisterValue.decode(pending.value()))
+                            .map(old -> ReleaseTask.ended(node.queue(), key, pending.id(), old, node.nowMillis()))
+                            .ifPresent(tables::enqueue);
+                });
+    }
+
+    /** An ordinary write through this node is now the newest version. It has overwritten the pending writes before it. */
+    public CompletableFuture<Void> overwritten(RegisterKey key, RegisterValue newest) {
+        seen.note(key, newest);
+        if (!keysWithPending.contains(key)) {
+            return completedFuture(null);
+        }
+        CompletableFuture<Void> removed = node.disk().write(tables -> {
+            // This node made both ballots, so they tell which write came first.
+            removeOverwritten(tables, key, pending -> pending.ballot().time() < newest.time());
+            forgetKeyIfIdle(tables, key);
+        });
+        return removed.exceptionally(failure -> {
+            log.info("overwritten fast writes of {} may become conflicts: {}", key, failure.toString());
+            return null;
+        });
+    }
+
+    private void forgetKeyIfIdle(Store.Snapshot tables, RegisterKey key) {
+        if (tables.pendingWrites(key).isEmpty()) {
+            keysWithPending.remove(key);
+        }
+    }
+
+    /** A disk that fails at its commit may have stored the write all the same. A restart will show it. */
+    private static IndeterminateException mayBeStored(VersionId version, @Nullable Throwable failure) {
+        return new IndeterminateException(
+                "this node's disk failed while it stored version " + version + ": " + failure
+                        + ". It may still appear after a restart. Repeating it is safe",
+                version,
+                failure);
+    }
+
+    private QueueRow task(RegisterKey key, VersionId version) {
+        byte[] id = new WireWriter().register(key).version(version).toBytes();
+        return node.queue().ownTask(INTENT, id, "fast write");
+    }
+
+    private CompletableFuture<Void> deliver(QueueRow task) {
+        WireReader id = new WireReader(task.id());
+        RegisterKey key = id.register();
+        VersionId version = id.version();
+        return node.store()
+                .read(tables -> CurrentVersionReader.pendingWrite(tables, key, version)
+                        .map(pending -> Attempt.of(membershipCheck, tables, pending, task)))
+                .thenCompose(Futures.ifPresent(attempt -> histories
+                        .lookUp(key)
+                        .thenCompose(known ->
+                                histories.takes(key, attempt.value()) ? addToHistory(attempt) : deliver(attempt))));
+    }
+
+    private CompletableFuture<Void> addToHistory(Attempt attempt) {
+        return histories
+                .deliver(attempt.pending(), attempt.former().isPresent(), reupload)
+                .thenCompose(added -> remove(attempt.pending()));
+    }
+
+    private CompletableFuture<Void> deliver(Attempt attempt) {
+        if (reupload.isNeeded(attempt.value())) {
+            return isDelivered(attempt.pending())
+                    .thenCompose(delivered -> delivered
+                            ? remove(attempt.pending())
+                            : reupload.reupload(attempt.pending(), attempt.value())
+                                    .thenCompose(Futures.ifPresent(row -> deliver(attempt.reuploaded(row)))));
+        }
+        return deliver(attempt, Set.of()).thenCompose(outcome -> finish(attempt, outcome));
+    }
+
+    /** Whether an earlier attempt has delivered the write, or another node of its former cluster. */
+    private CompletableFuture<Boolean> isDelivered(PendingWriteRow pending) {
+        return node.registers()
+                .read(pending.key(), TIMEOUT)
+                .thenApply(ReadResult::value)
+                .thenApply(current -> current.id().equals(pending.id()) || current.descendsFrom(pending.id()))
+                .exceptionallyCompose(Futures.fallback(UnavailableException.class, false));
+    }
+
+    /**
+     * Delivers a pending write. A version that would be lost is kept as a conflict before it is replaced, so that no crash can
+     * lose it. Every further turn is about another such version, because the key is being written meanwhile.
+     *
+     * @param kept versions that may be replaced now
+     */
+    private CompletableFuture<ChangeResult> deliver(Attempt attempt, Set<VersionId> kept) {
+        RegisterKey key = attempt.pending().key();
+        return change(attempt, kept).thenCompose(outcome -> {
+            if (!(outcome instanceof ChangeResult.Refused refused)) {
+                return completedFuture(outcome);
+            }
+            RegisterValue current = refused.current();
+            CompletableFuture<Void> dropped = dropIfOverwritten(key, kept, current);
+            if (!refused.reason().equals(MUST_BE_KEPT)) {
+                return dropped.thenApply(ended -> outcome);
+            }
+            return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
+                    .thenCompose(durable ->
+                            deliver(attempt, Set.copyOf(Sets.union(kept, Set.of(StoredVersion.idOf(current))))));
+        });
+    }
+
+    /**
+     * Drops a conflict that turned out to be none. Its version was kept, but then replaced by a write that did not have to keep
+     * it, so its chunks may already have been released. Only a direct successor proves this. Behind a later one there may have
+     * been a fast write of another node, which relies on the conflict. If in doubt, the conflict stays listed.
+     *
+     * @param current the value that the register certainly holds
+     */
+    private CompletableFuture<Void> dropIfOverwritten(RegisterKey key, Set<VersionId> kept, RegisterValue current) {
+        if (current.ancestors().isEmpty() || Manifest.isFast(current)) {
+            return completedFuture(null);
+        }
+        VersionId before = current.ancestors().get(0).id();
+        // New notes make a new value, but replace no version.
+        return kept.contains(before) && !StoredVersion.idOf(current).equals(before)
+                ? conflicts.drop(key.bucket(), key.key(), before).thenApply(ended -> null)
+                : completedFuture(null);
+    }
+
+    /**
+     * Every delivery may be a repetition, and the owners cannot always tell. If in doubt, the later of the two versions wins as
+     * usual. If that is this write, it was not replaced before, or only by a version that is kept as a conflict now.
+     */
+    private CompletableFuture<ChangeResult> change(Attempt attempt, Set<VersionId> kept) {
+        PendingWriteRow pending = attempt.pending();
+        ChangeFunction change = current -> decide(attempt, kept, current);
+        return node.registers().repeat(pending.key(), pending.id(), change, reupload.ballots(attempt.value()), TIMEOUT);
+    }
+
+    private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
+        RegisterValue written = attempt.value();
+        if (StoredVersion.idOf(current).equals(written.id()) || current.id().equals(written.id())) {
+            return new ChangeFunction.Keep();
+        } else if (History.of(current).provesVersioning()) {
+            return new ChangeFunction.Refuse("the key keeps versions");
+        }
+        ChangeFunction.Decision decision = attempt.former()
+                .map(rules -> rules.decide(written, current))
+                .orElseGet(() -> decide(written, attempt.since(), current));
+        return decision instanceof ChangeFunction.Write
+                        && !kept.contains(StoredVersion.idOf(current))
+                        && wouldLose(attempt, current)
+                ? new ChangeFunction.Refuse(MUST_BE_KEPT)
+                : decision;
+    }
+
+    private ChangeFunction.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {
+        if (Manifest.follows(current, written)) {
+            return new ChangeFunction.Refuse("superseded by " + current.id());
+        } else if (current.isNone() && membershipCheck.mayHideDelete(since, written)) {
+            return new ChangeFunction.Refuse(
+                    "this node was evicted since, and the file may have been deleted meanwhile");
+        } else if (written.absent()) {
+            // The fencing token that is stored now outlives the file, not the one that this node knew.
+            return new ChangeFunction.Write(
+                    Manifest.tombstone(Manifest.tokenOf(current), Manifest.writtenOf(written)), true);
+        }
+        return new ChangeFunction.Write(written.payload(), false);
+    }
+
+    /** Whether the delivery would replace a version with content that its writer did not know. */
+    private boolean wouldLose(Attempt attempt, RegisterValue current) {
+        boolean atOnce =
+                attempt.firstTry() && takenJustNow.contains(attempt.pending().id());
+        // The writer knew this version, or this node took the write after it.
+        boolean known = attempt.value.descendsFrom(current.id()) || recentOverwrites.contains(current.id());
+        return !current.absent() && !atOnce && !known;
+    }
+
+    private CompletableFuture<Void> finish(Attempt attempt, ChangeResult outcome) {
+        PendingWriteRow pending = attempt.pending();
+        if (outcome instanceof ChangeResult.Unavailable unavailable) {
+            return failedFuture(new UnavailableException(unavailable.reason()));
+        } else if (outcome instanceof ChangeResult.Indeterminate maybe) {
+            return failedFuture(new IllegalStateException(maybe.reason()));
+        } else if (outcome instanceof ChangeResult.Done done) {
+            Manifest.ifChunked(done.value()).ifPresent(reupload::confirm);
+        } else if (outcome instanceof ChangeResult.Refused refused) {
+            return History.of(refused.current()).provesVersioning()
+                    ? addToHistory(attempt)
+                    : keepAsConflict(attempt, refused.current()).thenCompose(kept -> remove(pending));
+        }
+        seen.note(pending.key(), attempt.value());
+        return remove(pending);
+    }
+
+    /** Keeps the loser, unless it is a delete or a later write through this node has replaced it during its delivery. */
+    private CompletableFuture<Void> keepAsConflict(Attempt attempt, RegisterValue winner) {
+        PendingWriteRow pending = attempt.pending();
+        if (attempt.value().absent()) {
+            return completedFuture(null);
+        }
+        return node.store()
+                .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id()))
+                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), attempt.value(), winner.id())));
+    }
+
+    private CompletableFuture<Void> remove(PendingWriteRow pending) {
+        return node.disk()
+                .write(tables -> {
+                    tables.removePendingWrite(pending.key(), pending.id());
+                    forgetKeyIfIdle(tables, pending.key());
+                })
+                .thenRun(() -> uploads.remove(pending));
+    }
+}

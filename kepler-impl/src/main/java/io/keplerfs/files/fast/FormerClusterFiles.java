@@ -1,0 +1,205 @@
+package io.keplerfs.files.fast;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.FormerClusterRows;
+import io.keplerfs.cluster.view.FormerClusterRows.Page;
+import io.keplerfs.files.commit.BucketChanges;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands over the files that this node owned in a cluster that has joined the present one. Each version becomes a pending write,
+ * which {@link FastWrites} delivers. Several nodes hand over the same version, and the register takes it once. Confined to the
+ * loop.
+ *
+ * <pre>
+ * register "$clusters"/id of a cluster that has joined:   long time at which its first node began to hand over, ms since 1970
+ * </pre>
+ */
+public final class FormerClusterFiles {
+    private static final String CLUSTERS = "$clusters";
+    private static final Duration PERIOD = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /**
+     * Time to become a member, and time for the delivery of the last files. Then a file that is missing here counts as
+     * missing.
+     */
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    /** Pending writes are often searched, so there must not be too many. */
+    private static final int MOST_PENDING = 1000;
+
+    private static final Logger log = LoggerFactory.getLogger(FormerClusterFiles.class);
+
+    private final NodeContext node;
+    private final HybridClock clock;
+    private final ManifestCommitter committer;
+    private final FastWrites fastWrites;
+    private final BucketChanges bucketChanges;
+    /** When this node last had nothing to hand over. */
+    private long idleNanos;
+
+    private long lastPageNanos;
+
+    public FormerClusterFiles(
+            NodeContext node,
+            HybridClock clock,
+            ManifestCommitter committer,
+            FastWrites fastWrites,
+            BucketChanges bucketChanges) {
+        this.bucketChanges = bucketChanges;
+        this.node = node;
+        this.clock = clock;
+        this.idleNanos = node.loop().nanoTime();
+        this.lastPageNanos = idleNanos;
+        this.committer = committer;
+        this.fastWrites = fastWrites;
+    }
+
+    /** Hands over one page after another, now and whenever this node has moved to another cluster. Called once, on the loop. */
+    public void start() {
+        node.loop().when(handOverSome(), (more, failure) -> {
+            if (failure != null) {
+                log.debug("files of a former cluster wait: {}", failure.toString());
+            }
+            node.loop().schedule(Boolean.TRUE.equals(more) ? Duration.ZERO : PERIOD, this::start);
+        });
+    }
+
+    private record Left(Optional<Page> page, int pending) {}
+
+    /** Completes with whether there may be more to do at once. */
+    private CompletableFuture<Boolean> handOverSome() {
+        long started = node.loop().nanoTime();
+        boolean isHandingOver = node.views().former().isHandingOver()
+                && node.views().ownership().isPresent();
+        if (!isHandingOver) {
+            idleNanos = started;
+        }
+        if (!isHandingOver || (!isMember() && started - idleNanos < PATIENCE.toNanos())) {
+            return completedFuture(false);
+        }
+        return node.loop()
+                .onLoop(node.store()
+                        .read(tables -> new Left(
+                                FormerClusterRows.first(tables),
+                                tables.pendingWrites((String) null).size())))
+                .thenCompose(left -> {
+                    long now = node.loop().nanoTime();
+                    if (left.page().isEmpty() && (left.pending() == 0 || now - lastPageNanos > PATIENCE.toNanos())) {
+                        node.views().former().handedOver();
+                    } else if (left.page().isPresent() && left.pending() < MOST_PENDING) {
+                        lastPageNanos = now;
+                        return handOver(left.page().get()).thenApply(done -> true);
+                    }
+                    return completedFuture(false);
+                });
+    }
+
+    /** Before this node is a member, its chunks would be copied to the members and back. Some nodes never become one. */
+    private boolean isMember() {
+        return node.views()
+                .ownership()
+                .filter(known -> known.current().has(node.rpc().self()))
+                .isPresent();
+    }
+
+    private CompletableFuture<Void> handOver(Page page) {
+        // Later writes through this node must not look as if they came from the former cluster.
+        page.rows().forEach(row -> clock.observe(row.accepted().time()));
+        return beganMillis(page.cluster())
+                .thenCompose(began -> copyRecords(page, began)
+                        .thenCompose(copied -> node.disk().write(tables -> {
+                            page.rows().stream()
+                                    .filter(row -> !isRecord(row.key()))
+                                    .forEach(row -> takeOver(tables, row, began));
+                            FormerClusterRows.removeFirst(tables);
+                        })))
+                .thenAccept(done -> node.queue().wakeUp());
+    }
+
+    private void takeOver(Store.Transaction tables, RegisterRow row, long beganMillis) {
+        try {
+            RegisterValue value = RegisterValue.withHistory(row);
+            if (!value.isNone()) {
+                FormerClusterRules.note(tables, value.time(), beganMillis);
+                Ballot ballot = new Ballot(value.time(), node.rpc().self());
+                byte[] pending = FormerClusterRules.asFastWrite(value).encode();
+                fastWrites.add(tables, new PendingWriteRow(row.key(), value.id(), ballot, pending));
+            }
+        } catch (MalformedMessageException unreadable) {
+            log.error("a version of {} cannot be read and is set aside: {}", row.key(), unreadable.getMessage());
+            tables.putRegister(row);
+            tables.setAsideRegister(row.key());
+        }
+    }
+
+    /** When the first node of that cluster began. Files may have been deleted here since then. */
+    private CompletableFuture<Long> beganMillis(UUID cluster) {
+        byte[] now = new WireWriter().int64(node.nowMillis()).toBytes();
+        return writeIfNew(new RegisterKey(CLUSTERS, 0, cluster.toString()), now)
+                .thenApply(value -> new WireReader(value.payload()).int64());
+    }
+
+    private CompletableFuture<Void> copyRecords(Page page, long beganMillis) {
+        return CompletableFuture.allOf(page.rows().stream()
+                .filter(row -> isRecord(row.key()))
+                .map(row -> copyRecord(row.key(), RegisterValue.decode(row.value()), beganMillis))
+                .toArray(CompletableFuture[]::new));
+    }
+
+    /** Copies a conflict or the like, unless this cluster has or had the same record. */
+    private CompletableFuture<?> copyRecord(RegisterKey key, RegisterValue value, long beganMillis) {
+        if (key.bucket().equals(BucketRecord.KEYS) && !value.isNone()) {
+            return copyAccessKey(key, value, fastWrites.ageCheck().mayHideDelete(beganMillis));
+        }
+        if (key.bucket().equals(BucketRecord.BUCKETS) && !value.absent()) {
+            return bucketChanges.takeOver(key.key(), value);
+        }
+        // An unfinished upload in parts ends with its cluster, and its sender begins anew.
+        return value.absent() || PartUploadName.isRecord(key) || PartUploadName.isPart(key)
+                ? completedFuture(null)
+                : writeIfNew(key, value.payload());
+    }
+
+    /**
+     * The later change of an access key wins, also a removal, so that a merge undoes no revocation. The copy keeps its id,
+     * which has its time.
+     */
+    private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
+        ChangeFunction change = current -> (current.isNone() ? !mayHideRemoval : value.isLaterThan(current))
+                ? new ChangeFunction.Write(value.payload(), value.absent(), 0, value.ancestors())
+                : new ChangeFunction.Keep();
+        return committer.repeat(key, value.id(), change, TIMEOUT);
+    }
+
+    private static boolean isRecord(RegisterKey key) {
+        return key.bucket().startsWith("$");
+    }
+
+    private CompletableFuture<RegisterValue> writeIfNew(RegisterKey key, byte[] payload) {
+
+        ChangeFunction change =
+                current -> current.isNone() ? new ChangeFunction.Write(payload, false) : new ChangeFunction.Keep();
+        return committer.commit(key, change, TIMEOUT).thenApply(done -> done.value());
+    }
+}

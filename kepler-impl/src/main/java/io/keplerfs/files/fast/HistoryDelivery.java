@@ -1,0 +1,38 @@
+package io.keplerfs.files.fast;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.commit.BucketChanges;
+import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
+import java.util.concurrent.CompletableFuture;
+
+/** Delivers those pending writes of {@link FastWrites} that must replace nothing, because their keys keep versions. Thread-safe. */
+public record HistoryDelivery(
+        RegisterReader reader, BucketCatalog buckets, BucketChanges bucketChanges, HistoryWriter writer) {
+
+    /** Reads the record of the bucket if this node's is old, because a fast write never does. Never fails. */
+    CompletableFuture<?> lookUp(RegisterKey key) {
+        return buckets.require(key.bucket(), BucketCatalog.CHECK_TIMEOUT).handle((record, unknown) -> key);
+    }
+
+    boolean takes(RegisterKey key, RegisterValue written) {
+        return buckets.known(key.bucket()).keepsVersions()
+                || History.of(written).provesVersioning();
+    }
+
+    /** @param isFormer whether it was written in a former cluster */
+    CompletableFuture<?> deliver(PendingWriteRow pending, boolean isFormer, FastWriteReupload reupload) {
+        RegisterValue written = RegisterValue.decode(pending.value());
+        CompletableFuture<?> safe = History.of(written).provesVersioning()
+                ? bucketChanges.awaitVersioning(pending.key().bucket())
+                : completedFuture(null);
+        return safe.thenCompose(
+                known -> new HistoryMerge(reader, writer, reupload, pending.key(), written).run(isFormer));
+    }
+}

@@ -1,0 +1,214 @@
+package io.keplerfs.files.fast;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.commit.HistoryEdit;
+import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.ManifestCommitter.Terms;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Adds the versions of one pending write to a key that keeps versions. They come from a former cluster, or from a fast write that was
+ * taken before versioning began. Nothing is replaced, and nothing becomes a conflict.
+ *
+ * <p>The newest of them becomes the current version if it was written later than that one. Each side keeps its own order. A few
+ * versions are added in each commit, and those that the key has already are left out. So several nodes can merge the same history, and
+ * a merge that has failed can begin again. It runs once, and each step waits for the one before.
+ */
+final class HistoryMerge {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final RegisterReader reader;
+    private final HistoryWriter writer;
+    private final FastWriteReupload reupload;
+    private final RegisterKey key;
+    private final RegisterValue written;
+
+    /** The last version that was merged. The next one goes behind it. */
+    private Optional<VersionId> last = Optional.empty();
+
+    HistoryMerge(
+            RegisterReader reader,
+            HistoryWriter writer,
+            FastWriteReupload reupload,
+            RegisterKey key,
+            RegisterValue written) {
+        this.reader = reader;
+        this.writer = writer;
+        this.reupload = reupload;
+        this.key = key;
+        this.written = written;
+    }
+
+    /** @param isFormer whether it was written in a former cluster */
+    CompletableFuture<?> run(boolean isFormer) {
+        return reader.read(key).thenApply(ReadResult::value).thenCompose(current -> {
+            if (current.id().equals(written.id()) || current.descendsFrom(written.id())) {
+                return completedFuture(null);
+            }
+            return writer.loop
+                    .forEach(arriving(current, isFormer), this::merge)
+                    .thenCompose(
+                            merged -> writer.committer.repeat(key, written.id(), this::recordAsDelivered, TIMEOUT));
+        });
+    }
+
+    /** The versions with the pages between them. A delete becomes a marker, unless its cluster did not know the file. */
+    private List<List<? extends History.Item>> arriving(RegisterValue current, boolean isFormer) {
+        if (!written.absent()) {
+            return inRuns(History.of(written).items());
+        } else if (current.absent() || (isFormer && !written.descendsFrom(current.id()))) {
+            return List.of();
+        }
+        return List.of(List.of(
+                new StoredVersion(written.id(), true, Manifest.marker(written.id(), Manifest.writtenOf(written)))));
+    }
+
+    /** Each page alone, and the versions between them in runs that fit into one commit. */
+    private static List<List<? extends History.Item>> inRuns(List<? extends History.Item> items) {
+        List<List<? extends History.Item>> runs = new ArrayList<>();
+        int from = 0;
+        long bytes = 0;
+        for (int at = 0; at < items.size(); at++) {
+            int size =
+                    items.get(at) instanceof StoredVersion version ? HistoryFormat.sizeOf(version) : Integer.MAX_VALUE;
+            if (at > from && bytes + size > HistoryWriter.PAGE_BYTES) {
+                runs.add(items.subList(from, at));
+                from = at;
+                bytes = 0;
+            }
+            bytes += size;
+        }
+        runs.add(items.subList(from, items.size()));
+        return runs;
+    }
+
+    private CompletableFuture<Void> merge(List<? extends History.Item> run) {
+        if (run.get(0) instanceof HistoryPage page) {
+            return writer.reader
+                    .read(key, page)
+                    .thenCompose(versions -> writer.loop.forEach(inRuns(versions), this::merge));
+        }
+        List<StoredVersion> versions =
+                run.stream().map(StoredVersion.class::cast).toList();
+        return reader.read(key)
+                .thenApply(found -> new Addition(History.of(found.value()), last, versions, new LinkedHashMap<>()))
+                .thenCompose(addition -> writer.loop
+                        .forEach(versions, version -> prepare(addition, version))
+                        .thenCompose(prepared -> addition.lacking.isEmpty() ? completedFuture(null) : commit(addition)))
+                .thenRun(() ->
+                        last = Optional.of(versions.get(versions.size() - 1).id()));
+    }
+
+    /** Pins the chunks anew, because owners in this cluster may have taken the old upload for dead. */
+    private CompletableFuture<Void> prepare(Addition addition, StoredVersion version) {
+        return writer.reader.find(key, addition.searched, version.id()).thenCompose(found -> {
+            if (found.isPresent()) {
+                return completedFuture(null);
+            }
+            Manifest manifest = version.manifest().takenOver();
+            return (manifest.hasChunks() ? reupload.pinAnew(key, manifest) : completedFuture(manifest))
+                    .thenAccept(pinned -> addition.lacking.put(version.id(), pinned));
+        });
+    }
+
+    private CompletableFuture<Void> commit(Addition addition) {
+        BallotWindow inTime =
+                addition.lacking.values().stream().map(reupload::ballots).reduce(BallotWindow.ANY, BallotWindow::and);
+        Terms terms = Terms.quorum(inTime, TIMEOUT);
+        return writer.committer
+                .newId()
+                .thenCompose(write -> writer.commitInTurn(key, write, addition, terms))
+                .thenCompose(done -> {
+                    History.of(done.value())
+                            .versions()
+                            .filter(version -> addition.lacking.containsKey(version.id()))
+                            .forEach(version -> reupload.confirm(version.manifest()));
+                    return writer.trim(key, done.value(), TIMEOUT);
+                });
+    }
+
+    /**
+     * Changes no version. The register remembers the write and its ancestors, so that an owner that hands over the same history
+     * or an older one brings back no version that was removed.
+     */
+    private ChangeFunction.Decision recordAsDelivered(RegisterValue current) {
+        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), Manifest.tokenOf(written));
+        byte[] payload = current.absent()
+                ? Manifest.tombstone(token, WriteTime.now(writer.loop))
+                : HistoryFormat.toBytes(History.of(current), written.id(), HistoryFormat.intactSince(current));
+        return new ChangeFunction.Write(payload, current.absent(), token.orElse(0), written.ancestors());
+    }
+
+    /**
+     * Adds the versions of one run.
+     *
+     * @param searched the history in whose pages they were looked for
+     * @param newer the version before the run
+     * @param lacking the manifests of those that were not found
+     */
+    private record Addition(
+            History searched, Optional<VersionId> newer, List<StoredVersion> run, Map<VersionId, Manifest> lacking)
+            implements HistoryEdit {
+
+        @Override
+        public History apply(RegisterValue current, History history) throws KeplerException {
+            if (history.pages()
+                    .anyMatch(page -> !searched.items().contains(page)
+                            && lacking.keySet().stream().anyMatch(page::mayHave))) {
+                throw new UnavailableException("another node may have merged these versions meanwhile");
+            }
+            History merged = history;
+            Optional<VersionId> before = newer;
+            for (StoredVersion version : run) {
+                Manifest manifest = lacking.get(version.id());
+                if (manifest != null && history.find(version.id()).isEmpty()) {
+                    int at = placeOf(version, before, merged);
+                    boolean versioned = version.versioned() || history.hasUnversioned();
+                    merged = merged.replace(at, at, List.of(new StoredVersion(version.id(), versioned, manifest)));
+                }
+                before = Optional.of(version.id());
+            }
+            return merged;
+        }
+
+        private static int placeOf(StoredVersion version, Optional<VersionId> before, History history) {
+            int end = history.items().size();
+            if (before.isPresent()) {
+                return history.find(before.get())
+                        .map(found -> history.items().indexOf(found) + 1)
+                        .orElse(end);
+            }
+            WriteTime time = version.manifest().written();
+            return history.newest()
+                            .filter(own -> own.manifest().written().compareWith(time) > 0)
+                            .isPresent()
+                    ? end
+                    : 0;
+        }
+    }
+}

@@ -1,0 +1,212 @@
+package io.keplerfs.files.format;
+
+import io.keplerfs.Hold;
+import io.keplerfs.Notes;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.Summary;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads and writes the payload of a file's register, and the pages of its history. {@link Manifest} has the formats of a summary, of
+ * content and of a tombstone.
+ *
+ * <pre>
+ * payload   {@link Summary} of (u8 format = 3 | head | bool has older | long intact since) | content | list of item
+ * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
+ * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
+ * item      bool page = false | head | content
+ *           bool page = true | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
+ * range     uuid lowest | uuid highest
+ * page      u8 format = 1 | list of (head | content)
+ * </pre>
+ *
+ * <p>A single version that needs none of this is written as earlier releases wrote it: {@link Summary} of (u8 format = 2 | summary) |
+ * content.
+ */
+public final class HistoryFormat {
+    private static final int FORMAT = 3;
+    private static final int PAGE_FORMAT = 1;
+
+    private HistoryFormat() {}
+
+    /** What a listing tells of a key. The version has no content, unless it is a marker. */
+    public record Listed(StoredVersion newest, boolean hasOlder, long intactSince) {}
+
+    /**
+     * @param write id of the write that stores the payload
+     * @param intactSince see {@link #intactSince}
+     */
+    public static byte[] toBytes(History history, VersionId write, long intactSince) {
+        StoredVersion newest = history.newest().orElseThrow();
+        List<History.Item> older = history.items().subList(1, history.items().size());
+        VersionId id = newest.id().equals(write) ? VersionId.NONE : newest.id();
+        Manifest manifest = newest.manifest();
+        boolean plain = older.isEmpty()
+                && id.equals(VersionId.NONE)
+                && !newest.versioned()
+                && !newest.isMarker()
+                && manifest.notes().equals(Notes.NONE);
+        WireWriter summary = new WireWriter().u8(plain ? Manifest.FORMAT : FORMAT);
+        if (plain) {
+            return manifest.writeContent(Summary.begin(manifest.writeSummary(summary)))
+                    .toBytes();
+        }
+        writeHead(summary, new StoredVersion(id, newest.versioned(), manifest))
+                .bool(!older.isEmpty())
+                .int64(intactSince);
+        return manifest.writeContent(Summary.begin(summary))
+                .list(older, HistoryFormat::writeItem)
+                .toBytes();
+    }
+
+    /** The same value with another manifest for its newest version. */
+    public static RegisterValue withManifest(RegisterValue value, Manifest manifest) {
+        History history = read(value);
+        StoredVersion newest = history.newest().orElseThrow();
+        StoredVersion changed = new StoredVersion(newest.id(), newest.versioned(), manifest);
+        return value.withPayload(toBytes(history.replace(newest, List.of(changed)), value.id(), intactSince(value)));
+    }
+
+    static History read(RegisterValue value) {
+        WireReader in = Summary.read(value.payload());
+        int format = in.u8();
+        List<History.Item> items = new ArrayList<>();
+        items.add(withContent(readSummary(in, format, value).newest(), in));
+        if (format == FORMAT) {
+            items.addAll(in.list(HistoryFormat::readItem));
+        }
+        in.end();
+        return new History(items);
+    }
+
+    /** Reads no older version. */
+    static StoredVersion newest(RegisterValue value) {
+        WireReader in = Summary.read(value.payload());
+        int format = in.u8();
+        StoredVersion newest = withContent(readSummary(in, format, value).newest(), in);
+        if (format != FORMAT) {
+            in.end();
+        }
+        return newest;
+    }
+
+    /** Reads only the part of a value that is in a listing. */
+    public static Listed listed(RegisterValue value) {
+        WireReader in = Summary.read(value.payload());
+        return readSummary(in, in.u8(), value);
+    }
+
+    /** The history still has every version that was committed later than this {@linkplain RegisterValue#time time}. */
+    public static long intactSince(RegisterValue value) {
+        if (value.absent()) {
+            return value.time();
+        }
+        Listed listed = listed(value);
+        // A put in a bucket that keeps no versions does not know what it replaces.
+        return listed.hasOlder() || listed.newest().versioned() ? listed.intactSince() : value.time();
+    }
+
+    private static Listed readSummary(WireReader in, int format, RegisterValue value) {
+        if (format == FORMAT) {
+            return new Listed(readHead(in, value.id()), in.bool(), in.int64());
+        } else if (format < 1 || format > FORMAT) {
+            throw new MalformedMessageException("manifest format " + format + ", this version reads up to " + FORMAT);
+        }
+        Manifest manifest = Manifest.readSummary(in, time -> Manifest.readTime(time, format, value));
+        return new Listed(new StoredVersion(value.id(), false, manifest), false, value.time());
+    }
+
+    public static byte[] pageToBytes(List<StoredVersion> versions) {
+        return new WireWriter()
+                .u8(PAGE_FORMAT)
+                .list(versions, HistoryFormat::writeVersion)
+                .toBytes();
+    }
+
+    public static List<StoredVersion> readPage(ByteBuffer bytes) {
+        return List.copyOf(
+                new WireReader(bytes).format("page of versions", PAGE_FORMAT).list(HistoryFormat::readVersion));
+    }
+
+    public static int sizeOf(StoredVersion version) {
+        return writeVersion(new WireWriter(), version).size();
+    }
+
+    private static void writeItem(WireWriter out, History.Item item) {
+        if (item instanceof HistoryPage page) {
+            out.bool(true)
+                    .version(page.upload())
+                    .chunk(page.chunk().id())
+                    .uint(page.chunk().sizeBytes());
+            out.version(page.ids().lowest()).version(page.ids().highest());
+            out.version(page.uploads().lowest())
+                    .version(page.uploads().highest())
+                    .bool(page.hasUnversioned());
+        } else {
+            writeVersion(out.bool(false), (StoredVersion) item);
+        }
+    }
+
+    private static History.Item readItem(WireReader in) {
+        return in.bool()
+                ? new HistoryPage(
+                        in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool())
+                : readVersion(in);
+    }
+
+    private static HistoryPage.IdRange readRange(WireReader in) {
+        return new HistoryPage.IdRange(in.version(), in.version());
+    }
+
+    private static WireWriter writeVersion(WireWriter out, StoredVersion version) {
+        return version.manifest().writeContent(writeHead(out, version));
+    }
+
+    private static StoredVersion readVersion(WireReader in) {
+        return withContent(readHead(in, VersionId.NONE), in);
+    }
+
+    private static WireWriter writeHead(WireWriter out, StoredVersion version) {
+        out.version(version.id()).bool(version.versioned()).bool(version.isMarker());
+        return writeNotes(
+                version.manifest().writeSummary(out), version.manifest().notes());
+    }
+
+    private static StoredVersion readHead(WireReader in, VersionId write) {
+        VersionId id = in.version();
+        boolean versioned = in.bool();
+        boolean marker = in.bool();
+        Manifest manifest = Manifest.readSummary(in, WriteTime::read).withNotes(readNotes(in));
+        return new StoredVersion(
+                id.equals(VersionId.NONE) ? write : id,
+                versioned,
+                marker ? manifest.withContent(new Manifest.Marker()) : manifest);
+    }
+
+    private static StoredVersion withContent(StoredVersion head, WireReader in) {
+        return head.isMarker()
+                ? head
+                : new StoredVersion(head.id(), head.versioned(), head.manifest().withContent(Manifest.readContent(in)));
+    }
+
+    public static WireWriter writeNotes(WireWriter out, Notes notes) {
+        Hold hold = notes.hold();
+        out.text(notes.tag()).pairs(notes.pairs());
+        return out.constant(hold.mode()).int64(hold.until().toEpochMilli()).bool(hold.legal());
+    }
+
+    public static Notes readNotes(WireReader in) {
+        return in.value(() -> new Notes(
+                in.text(),
+                in.pairs(),
+                new Hold(in.constant(Hold.Mode.class), Instant.ofEpochMilli(in.int64()), in.bool())));
+    }
+}

@@ -1,0 +1,376 @@
+package io.keplerfs.files.format;
+
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Describes the content of one version of one file. {@link HistoryFormat} says where its two parts are in the register.
+ *
+ * <pre>
+ * summary:  uuid upload           its references keep the chunks alive
+ *           long size
+ *           bool fenced, [ long token ]
+ *           long date, long cluster time, bool fast     see {@link WriteTime}
+ *           text content type
+ *           list of (text name, text value), by name
+ * u8 content: 0 inline   bytes (of earlier releases)
+ *             1 chunks   uint chunk size, bytes ids (32 each)
+ *             2 tree     uint chunk size, uint ids per index chunk, bytes ids of index chunks (32 each)
+ *             3 joined   list of {@link Segment}
+ *             4 joined   list of (chunk, uint its size, long bytes, uint chunks): index chunks, each with a list of segments
+ *             5 inline   32 bytes SHA-256 of the content, bytes
+ * </pre>
+ *
+ * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
+ * token outlives its file. Format 1 had one stamp in place of the last three, and its tombstones had no format.
+ *
+ * @param upload the upload that stored the chunks. Each attempt to write a version in chunks has an id of its
+ *     own. A version without chunks has its own id here
+ * @param sizeBytes length of the content
+ * @param fencingToken highest token that this file was written with
+ * @param written when a node took the write
+ * @param contentType as given by the writer
+ * @param metadata name-value pairs of the writer
+ * @param notes what the writer may change later
+ * @param content the bytes, or where they are
+ */
+public record Manifest(
+        VersionId upload,
+        long sizeBytes,
+        OptionalLong fencingToken,
+        WriteTime written,
+        String contentType,
+        Map<String, String> metadata,
+        Notes notes,
+        Content content) {
+    static final int FORMAT = 2;
+    private static final int FORMAT_WITH_STAMP = 1;
+    private static final int INLINE = 0;
+    private static final int CHUNKS = 1;
+    private static final int TREE = 2;
+    private static final int JOINED = 3;
+    private static final int JOINED_TREE = 4;
+    private static final int HASHED_INLINE = 5;
+    private static final Content UNREAD = new Joined(List.of());
+
+    /** The bytes, or where they are. */
+    public sealed interface Content {}
+
+    /** Stands for a delete, in a bucket that keeps versions. */
+    public record Marker() implements Content {}
+
+    /** A small file. The node that takes the put hashes it. Files of earlier releases have no hash. */
+    public record Inline(byte[] unchecked, Optional<ChunkId> hash) implements Content {
+        public Inline(byte[] bytes) {
+            this(bytes, Optional.of(ChunkId.of(ByteBuffer.wrap(bytes))));
+        }
+
+        /** Returns the bytes for a reader. Only readers check the hash, so that a damaged file can be listed and replaced. */
+        byte[] checked(FileInfo file) throws CorruptFileException {
+            if (hash.isPresent() && !hash.get().equals(ChunkId.of(ByteBuffer.wrap(unchecked)))) {
+                throw new CorruptFileException(
+                        "the content of " + file.bucket() + "/" + file.key() + " does not match its SHA-256 "
+                                + hash.get() + ". Read it through another node, and put it again");
+            }
+            return unchecked;
+        }
+
+        /** Copies a range. Fails if the content is damaged. */
+        public CompletableFuture<byte[]> read(FileInfo file, int offset, int length) {
+            try {
+                return CompletableFuture.completedFuture(Arrays.copyOfRange(checked(file), offset, offset + length));
+            } catch (CorruptFileException damaged) {
+                return CompletableFuture.failedFuture(damaged);
+            }
+        }
+
+        /** Returns a stream of a range. If the content is damaged, each read throws. */
+        public InputStream stream(FileInfo file, int offset, int length) {
+            try {
+                return new ByteArrayInputStream(checked(file), offset, length);
+            } catch (CorruptFileException damaged) {
+                return new InputStream() {
+                    @Override
+                    public int read() throws IOException {
+                        throw damaged;
+                    }
+
+                    @Override
+                    public int read(byte[] into, int from, int count) throws IOException {
+                        throw damaged;
+                    }
+                };
+            }
+        }
+    }
+
+    /** Data chunks. {@code ids} are their hashes one after the other. All but the last have {@code chunkSize} bytes. */
+    public record Chunks(int chunkSize, byte[] ids) implements Content {}
+
+    /** Index chunks. Each of them holds the hashes of {@code idsPerIndex} data chunks, the last one of fewer. */
+    public record Tree(int chunkSize, int idsPerIndex, byte[] indexIds) implements Content {}
+
+    /** Data chunks of any size, which came from parts or from other files. */
+    public record Joined(List<Segment> segments) implements Content {}
+
+    /** Index chunks, each with a list of segments. */
+    public record JoinedTree(List<Index> indexes) implements Content {
+        /** An index chunk, and how many bytes and chunks of the file it lists. */
+        public record Index(ChunkRef chunk, long dataBytes, int dataChunks) {
+            void writeTo(WireWriter out) {
+                out.chunk(chunk.id()).uint(chunk.sizeBytes()).int64(dataBytes).uint(dataChunks);
+            }
+
+            static Index read(WireReader in) {
+                return new Index(new ChunkRef(in.chunk(), in.uint()), in.int64(), in.uint());
+            }
+        }
+    }
+
+    /** The payload of a register that has only this version, under the id of its write. */
+    public byte[] toBytes() {
+        return HistoryFormat.toBytes(
+                new History(List.of(new StoredVersion(VersionId.NONE, false, this))), VersionId.NONE, 0);
+    }
+
+    WireWriter writeSummary(WireWriter out) {
+        writeToken(out.version(upload).int64(sizeBytes), fencingToken);
+        written.writeTo(out);
+        return out.text(contentType).pairs(metadata);
+    }
+
+    /** Writes nothing for a marker. */
+    WireWriter writeContent(WireWriter out) {
+        if (content instanceof Inline inline) {
+            out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
+            inline.hash().ifPresent(out::chunk);
+            out.bytes(inline.unchecked());
+        } else if (content instanceof Chunks chunks) {
+            out.u8(CHUNKS).uint(chunks.chunkSize()).bytes(chunks.ids());
+        } else if (content instanceof Tree tree) {
+            out.u8(TREE).uint(tree.chunkSize()).uint(tree.idsPerIndex()).bytes(tree.indexIds());
+        } else if (content instanceof Joined joined) {
+            out.u8(JOINED).raw(Segment.toBytes(joined.segments()));
+        } else if (content instanceof JoinedTree tree) {
+            out.u8(JOINED_TREE).list(tree.indexes(), (to, index) -> index.writeTo(to));
+        }
+        return out;
+    }
+
+    /** The manifest of a put. */
+    public static Manifest of(VersionId upload, long sizeBytes, Loop loop, PutOptions options, Content content) {
+        WriteTime written = options.durability() == Durability.FAST
+                ? WriteTime.fast(loop, options.version(), options.isRetry())
+                : WriteTime.now(loop);
+        return new Manifest(
+                upload,
+                sizeBytes,
+                options.fencingToken(),
+                written,
+                options.contentType(),
+                options.metadata(),
+                options.notes(),
+                content);
+    }
+
+    /** A manifest with nothing that a writer gives. */
+    static Manifest bare(VersionId upload, long sizeBytes, OptionalLong token, WriteTime written, Content content) {
+        return new Manifest(
+                upload, sizeBytes, token, written, FileInfo.DEFAULT_CONTENT_TYPE, Map.of(), Notes.NONE, content);
+    }
+
+    public static Manifest marker(VersionId delete, WriteTime written) {
+        return bare(delete, 0, OptionalLong.empty(), written, new Marker());
+    }
+
+    /** Whether the content is in chunks, which references keep alive. */
+    public boolean hasChunks() {
+        return !(content instanceof Inline) && !(content instanceof Marker);
+    }
+
+    /** The manifest of a value that is a file in chunks. */
+    public static Optional<Manifest> ifChunked(RegisterValue value) {
+        return value.absent() ? Optional.empty() : Optional.of(of(value)).filter(Manifest::hasChunks);
+    }
+
+    /** Whether the value itself names this upload. {@link io.keplerfs.files.lookup.HistoryReader#needs} also looks into its pages. */
+    public static boolean isOf(RegisterValue value, VersionId upload) {
+        return History.of(value).items().stream()
+                .anyMatch(item -> item.manifest().upload().equals(upload));
+    }
+
+    /** The same version as a fast write, of which another upload must store the chunks. */
+    public Manifest takenOver() {
+        VersionId stored = hasChunks() ? new VersionId(new UUID(0, 0)) : upload;
+        return new Manifest(
+                stored, sizeBytes, fencingToken, written.takenOver(), contentType, metadata, notes, content);
+    }
+
+    /** The same content, stored by another upload. */
+    public Manifest withUpload(VersionId other) {
+        return new Manifest(other, sizeBytes, fencingToken, written, contentType, metadata, notes, content);
+    }
+
+    /** Reads the newest manifest of a value that is no tombstone. */
+    public static Manifest of(RegisterValue value) {
+        return HistoryFormat.newest(value).manifest();
+    }
+
+    private static Manifest summaryOf(RegisterValue value) {
+        return HistoryFormat.listed(value).newest().manifest();
+    }
+
+    /** Reads a manifest without notes and content. */
+    static Manifest readSummary(WireReader in, Function<WireReader, WriteTime> time) {
+        return new Manifest(
+                in.version(), in.int64(), readToken(in), time.apply(in), in.text(), in.pairs(), Notes.NONE, UNREAD);
+    }
+
+    static Content readContent(WireReader in) {
+        int kind = in.u8();
+        return switch (kind) {
+            case INLINE -> new Inline(in.bytes(), Optional.empty());
+            case HASHED_INLINE -> {
+                ChunkId hash = in.chunk();
+                yield new Inline(in.bytes(), Optional.of(hash));
+            }
+            case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
+            case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));
+            case JOINED -> new Joined(Segment.readAll(in));
+            case JOINED_TREE -> new JoinedTree(in.list(JoinedTree.Index::read));
+            default -> throw new MalformedMessageException("manifest content of kind " + kind);
+        };
+    }
+
+    private static byte[] ids(byte[] bytes) {
+        if (bytes.length % ChunkId.BYTES != 0) {
+            throw new MalformedMessageException("a list of chunk ids cannot have " + bytes.length + " bytes");
+        }
+        return bytes;
+    }
+
+    public Manifest withMetadata(Map<String, String> pairs) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, pairs, notes, content);
+    }
+
+    public Manifest withNotes(Notes other) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, other, content);
+    }
+
+    Manifest withContent(Content other) {
+        return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, notes, other);
+    }
+
+    /** The same manifest with another fencing token. */
+    public Manifest withToken(OptionalLong token) {
+        return new Manifest(upload, sizeBytes, token, written, contentType, metadata, notes, content);
+    }
+
+    public static byte[] tombstone(OptionalLong token, WriteTime written) {
+        WireWriter out = new WireWriter().u8(FORMAT);
+        writeToken(out, token);
+        written.writeTo(out);
+        return out.toBytes();
+    }
+
+    /** Whether it was acknowledged as a fast write or a fast delete. */
+    public static boolean isFast(RegisterValue value) {
+        return writtenOf(value).fast();
+    }
+
+    /** When a node took this put or delete. */
+    public static WriteTime writtenOf(RegisterValue value) {
+        return value.absent() ? Tombstone.of(value).written() : summaryOf(value).written();
+    }
+
+    /**
+     * Whether a version counts as later than another one of the same register. That is so if its writer knew the other one. If
+     * neither writer knew the version of the other, the times decide, and ids if those are equal.
+     */
+    public static boolean follows(RegisterValue later, RegisterValue earlier) {
+        if (later.isNone() || earlier.isNone()) {
+            return !later.isNone();
+        } else if (later.descendsFrom(earlier.id()) || earlier.descendsFrom(later.id())) {
+            return later.descendsFrom(earlier.id());
+        }
+        int byTime = writtenOf(later).compareWith(writtenOf(earlier));
+        return byTime != 0 ? byTime > 0 : later.id().compareTo(earlier.id()) > 0;
+    }
+
+    /** The highest fencing token that the register knows, from this version or one before it. A tombstone has one too. */
+    public static OptionalLong tokenOf(RegisterValue value) {
+        OptionalLong own =
+                value.absent() ? Tombstone.of(value).token() : summaryOf(value).fencingToken();
+        return value.fence() > own.orElse(0) ? OptionalLong.of(value.fence()) : own;
+    }
+
+    static WriteTime readTime(WireReader in, int format, RegisterValue value) {
+        return format == FORMAT ? WriteTime.read(in) : WriteTime.readStamp(in, value);
+    }
+
+    private record Tombstone(OptionalLong token, WriteTime written) {
+        static Tombstone of(RegisterValue value) {
+            byte[] payload = value.payload();
+            if (payload.length == 0) {
+                return new Tombstone(OptionalLong.empty(), new WriteTime(value.millis(), value.millis(), false));
+            }
+            int format = payload[0] == FORMAT ? FORMAT : FORMAT_WITH_STAMP;
+            WireReader in = new WireReader(payload);
+            if (format == FORMAT) {
+                in.u8();
+            }
+            Tombstone tombstone = new Tombstone(readToken(in), readTime(in, format, value));
+            in.end();
+            return tombstone;
+        }
+    }
+
+    public static void writeToken(WireWriter out, OptionalLong token) {
+        out.bool(token.isPresent());
+        token.ifPresent(out::int64);
+    }
+
+    public static OptionalLong readToken(WireReader in) {
+        return in.bool() ? OptionalLong.of(in.int64()) : OptionalLong.empty();
+    }
+
+    public FileInfo info(RegisterKey key, VersionId version, boolean versioned) {
+        Instant date = Instant.ofEpochMilli(written.dateMillis());
+        return new FileInfo(
+                key.bucket(),
+                key.key(),
+                sizeBytes,
+                version,
+                contentType,
+                metadata,
+                date,
+                Optional.empty(),
+                notes,
+                versioned);
+    }
+}

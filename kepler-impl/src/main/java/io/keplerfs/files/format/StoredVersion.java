@@ -1,0 +1,55 @@
+package io.keplerfs.files.format;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.Notes;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
+
+/**
+ * One version of a file, or the marker of a delete.
+ *
+ * @param id the write that made it. Later changes of its register leave it alone
+ * @param versioned whether it was written while its bucket kept versions. If not, the next such write replaces it
+ */
+public record StoredVersion(VersionId id, boolean versioned, Manifest manifest) implements History.Item {
+    /** The newest version or marker in a register. Empty for a tombstone. */
+    public static Optional<StoredVersion> newest(RegisterValue value) {
+        return value.absent() ? Optional.empty() : Optional.of(HistoryFormat.newest(value));
+    }
+
+    /** The version that readers get. Empty if the file does not exist. */
+    public static Optional<StoredVersion> current(RegisterValue value) {
+        return newest(value).filter(version -> !version.isMarker());
+    }
+
+    /** The id of the newest version, which differs from that of the value after a change of notes. For a tombstone, its own. */
+    public static VersionId idOf(RegisterValue value) {
+        return value.absent()
+                ? value.id()
+                : HistoryFormat.listed(value).newest().id();
+    }
+
+    /** Whether a caller means this version. {@link VersionId#NONE} names the one that is not versioned. */
+    public boolean isNamed(VersionId name) {
+        return name.equals(VersionId.NONE) ? !versioned : name.equals(id);
+    }
+
+    public boolean isMarker() {
+        return manifest.content() instanceof Manifest.Marker;
+    }
+
+    public StoredVersion withNotes(Notes notes) {
+        return new StoredVersion(id, versioned, manifest.withNotes(notes));
+    }
+
+    public FileInfo info(RegisterKey key) {
+        return manifest.info(key, id, versioned);
+    }
+
+    public FileVersion describe(RegisterKey key, boolean newest) {
+        return new FileVersion(info(key), isMarker(), newest);
+    }
+}

@@ -1,0 +1,258 @@
+package io.keplerfs.files.lookup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Comparators;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.Consistency;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.context.LocalDisk;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.spi.RegisterKey;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the records of buckets. A record is cached for a while, which saves every put and get a quorum read. {@link io.keplerfs.files.commit.BucketChanges} tells
+ * every node that it reaches of a change. Other nodes follow the old record for that while, or as long as a partition hides the new one.
+ * Thread-safe.
+ *
+ * <p>Of every bucket the catalog keeps the {@linkplain BucketRecord#brief brief} record, and of recently used ones the whole. So only
+ * {@link #describe} tells the notes of a bucket. Any other record from here may lack some.
+ */
+public final class BucketCatalog {
+    public static final Duration CACHE_TIME = Duration.ofSeconds(10);
+    /** How long a caller waits for a newer record than the cached one. */
+    public static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
+    /** Prefix of a setting of the store per bucket: the bucket's record, or nothing after the bucket was deleted. */
+    private static final String SETTING = "bucket/";
+
+    private static final int LARGE_RECORDS_WEIGHT = 8 << 20;
+
+    private static final Logger log = LoggerFactory.getLogger(BucketCatalog.class);
+
+    private final Loop loop;
+    private final LocalDisk disk;
+    private final CurrentVersionReader versions;
+    private final Map<String, Cached> cache = new ConcurrentHashMap<>();
+    private final Cache<String, BucketRecord> largeRecords = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumWeight(LARGE_RECORDS_WEIGHT)
+            .<String, BucketRecord>weigher((bucket, record) -> record.weight())
+            .build();
+
+    /**
+     * @param record empty for a bucket that was deleted just now, so that a slow read does not bring it back
+     * @param isWhole whether the record has all its notes
+     * @param stamp the place of the record in the order of its register
+     * @param atNanos a time at which the record was the newest
+     */
+    private record Cached(Optional<BucketRecord> record, boolean isWhole, long stamp, long atNanos, long cachedNanos) {}
+
+    public BucketCatalog(Loop loop, LocalDisk disk, CurrentVersionReader versions) {
+        this.loop = loop;
+        this.disk = disk;
+        this.versions = versions;
+    }
+
+    /** Completes with the bucket. Fails with {@link NotFoundException}, which names the call that would create it. */
+    public CompletableFuture<BucketRecord> require(String bucket, Duration timeout) {
+        if (bucket.startsWith(PartUploadName.PARTS)) {
+            return completedFuture(BucketRecord.UNRECORDED);
+        }
+        Cached cached = cache.get(bucket);
+        if (cached == null || cached.record().isEmpty()) {
+            return newest(bucket, timeout);
+        } else if (isFresh(cached)) {
+            return completedFuture(cached.record().get());
+        }
+        // A partition may separate this node from the owners of the record, but not from those of a file. Then files of
+        // a cached bucket can still be read and written.
+        return newest(bucket, Comparators.min(timeout, CHECK_TIMEOUT))
+                .exceptionallyCompose(Futures.fallback(
+                        UnavailableException.class, cached.record().get()));
+    }
+
+    public CompletableFuture<BucketRecord> require(String bucket, Consistency consistency, Duration timeout) {
+        return consistency == Consistency.LOCAL ? requireLocal(bucket, timeout) : require(bucket, timeout);
+    }
+
+    /** Completes with the register of a file. Fails like {@link #require}. */
+    public CompletableFuture<RegisterKey> registerOf(String bucket, String key, Duration timeout) {
+        return require(bucket, timeout).thenApply(record -> record.registerOf(bucket, key));
+    }
+
+    /** As {@link #require}, with all notes. If they were evicted and cannot be read again, the call fails. */
+    public CompletableFuture<BucketInfo> describe(String bucket, Duration timeout) {
+        return require(bucket, timeout)
+                .thenCompose(exists -> whole(bucket)
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> readWhole(bucket, timeout)))
+                .thenApply(record -> record.info(bucket));
+    }
+
+    /** The cached record, if this node still has all its notes. */
+    public Optional<BucketRecord> whole(String bucket) {
+        Cached cached = cache.get(bucket);
+        return cached != null && cached.isWhole()
+                ? cached.record()
+                : Optional.ofNullable(largeRecords.getIfPresent(bucket));
+    }
+
+    /** The newest record with all its notes, never from the cache. */
+    public CompletableFuture<BucketRecord> readWhole(String bucket, Duration timeout) {
+        long begunNanos = loop.nanoTime();
+        return versions.newest(BucketRecord.registerOf(bucket), timeout).thenCompose(value -> {
+            remember(bucket, value, begunNanos);
+            return orMissing(bucket, BucketRecord.of(value));
+        });
+    }
+
+    private static CompletableFuture<BucketRecord> orMissing(String bucket, Optional<BucketRecord> record) {
+        return record.map(CompletableFuture::completedFuture).orElseGet(() -> failedFuture(missing(bucket)));
+    }
+
+    private boolean isFresh(Cached cached) {
+        return loop.nanoTime() - cached.atNanos() < CACHE_TIME.toNanos();
+    }
+
+    /** The newest record that this node knows of a bucket that was {@linkplain #require required} a moment ago. */
+    public BucketRecord known(String bucket) {
+        return cached(bucket).orElse(BucketRecord.UNRECORDED);
+    }
+
+    /** Whether no call that turns versioning on can have returned without {@link #known} telling so. */
+    public boolean isFresh(String bucket) {
+        Cached cached = cache.get(bucket);
+        return cached == null
+                ? bucket.startsWith(PartUploadName.PARTS)
+                : cached.record().isPresent() && isFresh(cached);
+    }
+
+    private Optional<BucketRecord> cached(String bucket) {
+        return Optional.ofNullable(cache.get(bucket)).flatMap(Cached::record);
+    }
+
+    /** As {@link #registerOf}, but also completes for a deleted bucket. For the cleanup after its files. */
+    public CompletableFuture<RegisterKey> registerEvenIfDeleted(String bucket, String key, Duration timeout) {
+        return require(bucket, timeout)
+                // Only an empty bucket can be deleted. So none of its files is committed, whichever register is asked.
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED))
+                .thenApply(record -> record.registerOf(bucket, key));
+    }
+
+    /** As {@link #require}, but never from the cache. */
+    public CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
+        long begunNanos = loop.nanoTime();
+        return versions.newest(BucketRecord.registerOf(bucket), timeout)
+                .thenCompose(value -> orMissing(bucket, remember(bucket, value, begunNanos)));
+    }
+
+    /**
+     * As {@link #require}, but from what this node knows itself, now or from earlier runs. For calls that must work on either
+     * side of a partition. Other nodes are asked only about an unknown bucket.
+     *
+     * @param timeout for asking other nodes. If too few can be reached, the call fails at once
+     */
+    public CompletableFuture<BucketRecord> requireLocal(String bucket, Duration timeout) {
+        Optional<BucketRecord> cached = cached(bucket);
+        if (cached.isPresent()) {
+            return completedFuture(cached.get());
+        }
+        return versions.local(BucketRecord.registerOf(bucket))
+                .thenCompose(value ->
+                        value.isNone() ? fromEarlierRun(bucket) : completedFuture(remember(bucket, value, longAgo())))
+                .thenCompose(record ->
+                        record.map(CompletableFuture::completedFuture).orElseGet(() -> askOwners(bucket, timeout)));
+    }
+
+    /** The record that an earlier run has stored. */
+    private CompletableFuture<Optional<BucketRecord>> fromEarlierRun(String bucket) {
+        return disk.read(tables -> tables.setting(SETTING + bucket)
+                .filter(bytes -> bytes.length > 0)
+                .map(BucketRecord::fromBytes));
+    }
+
+    /** A bucket that is unknown here may exist: this node may not own its record, or its copy may be old. */
+    private CompletableFuture<BucketRecord> askOwners(String bucket, Duration timeout) {
+        String problem = "cannot tell whether bucket '" + bucket + "' exists: ";
+        return require(bucket, timeout)
+                .exceptionallyCompose(Futures.translate(
+                        UnavailableException.class,
+                        cause -> new UnavailableException(problem + cause.getMessage(), cause)));
+    }
+
+    /**
+     * Caches the value of a bucket's register, unless a newer one has arrived meanwhile. Empty if the bucket does not exist.
+     *
+     * @param atNanos when the read or write of the value began
+     */
+    public synchronized Optional<BucketRecord> remember(String bucket, RegisterValue value, long atNanos) {
+        Cached before = cache.get(bucket);
+        // A read that began later counts in any case, because another cluster that this node joins has other stamps.
+        if (before != null && before.stamp() > value.time() && before.cachedNanos() - atNanos >= 0) {
+            return before.record();
+        }
+        Optional<BucketRecord> whole = BucketRecord.of(value);
+        Optional<BucketRecord> brief = whole.map(BucketRecord::brief);
+        Cached now = new Cached(brief, brief.equals(whole), value.time(), atNanos, loop.nanoTime());
+        if (now.isWhole()) {
+            largeRecords.invalidate(bucket);
+        } else {
+            largeRecords.put(bucket, whole.orElseThrow());
+        }
+        if (now.record().isEmpty()) {
+            cache.values().removeIf(other -> other.record().isEmpty() && other.cachedNanos() - longAgo() < 0);
+        }
+        // Anybody can ask for a bucket that never was.
+        if (before != null || !value.isNone()) {
+            cache.put(bucket, now);
+        }
+        if (before == null || !before.isWhole() || !before.record().equals(whole)) {
+            persist(bucket, whole.map(BucketRecord::toBytes).orElse(new byte[0]));
+        }
+        return now.record();
+    }
+
+    /** Takes a value that another node has written. Its message may have been slow, so it does not prolong the trust in the cache. */
+    public synchronized void hear(String bucket, RegisterValue value) {
+        Cached before = cache.get(bucket);
+        remember(bucket, value, before == null ? longAgo() : before.atNanos());
+    }
+
+    private long longAgo() {
+        return loop.nanoTime() - CACHE_TIME.toNanos();
+    }
+
+    /** Local reads and fast writes need the bucket even after a restart within a partition. */
+    private void persist(String bucket, byte[] record) {
+        String name = SETTING + bucket;
+        disk.store()
+                .read(tables -> Arrays.equals(tables.setting(name).orElse(new byte[0]), record))
+                .thenCompose(
+                        same -> same ? completedFuture(null) : disk.write(tables -> tables.putSetting(name, record)))
+                .exceptionally(failure -> {
+                    log.info("bucket {} cannot be stored for the next start: {}", bucket, failure.toString());
+                    return null;
+                });
+    }
+
+    public static NotFoundException missing(String bucket) {
+        return new NotFoundException("there is no bucket '" + bucket + "'. Create it first, with 'kepler mb " + bucket
+                + "', createBucket(\"" + bucket + "\") or PUT /v1/buckets/" + bucket);
+    }
+}

@@ -1,0 +1,99 @@
+package io.keplerfs.files.lookup;
+
+import io.keplerfs.Consistency;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.context.LocalDisk;
+import io.keplerfs.files.context.ManifestCatchUp;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads the current version of a register. Thread-safe. */
+public record CurrentVersionReader(
+        Views views,
+        Registers registers,
+        LocalDisk disk,
+        ManifestCatchUp manifestCatchUp,
+        SeenVersions seen,
+        HistoryReader history) {
+
+    public CompletableFuture<RegisterValue> read(RegisterKey key, Consistency consistency, Duration timeout) {
+        return consistency == Consistency.LOCAL ? local(key) : newest(key, timeout);
+    }
+
+    /** The newest version that a quorum knows. Linearizable. Fails with {@link UnavailableException}. */
+    public CompletableFuture<RegisterValue> newest(RegisterKey key, Duration timeout) {
+        return views.awaitOwnership(timeout)
+                .thenCompose(ready -> registers.read(key, timeout))
+                .thenCompose(found -> {
+                    if (found.value().absent() && views.former().isHandingOver()) {
+                        return CompletableFuture.failedFuture(RegisterReader.arriving());
+                    }
+                    manifestCatchUp.hint(key, found.behind(), "read repair");
+                    seen.note(key, found.value());
+                    return CompletableFuture.completedFuture(found.value());
+                });
+    }
+
+    /**
+     * Fails with {@link UnavailableException} if a version was replaced or deleted. Its chunks are deleted a while later, and a
+     * node that has missed the change may still show it.
+     */
+    public CompletableFuture<?> requireKept(RegisterKey key, VersionId version, Duration timeout) {
+        return disk.read(tables -> pendingWrite(tables, key, version).isPresent())
+                .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
+                .thenCompose(current -> find(key, current, Optional.of(version)))
+                .thenCompose(kept -> kept.isPresent()
+                        ? CompletableFuture.completedFuture(kept)
+                        : CompletableFuture.failedFuture(new UnavailableException("version " + version + " of "
+                                + ManifestCommitter.name(key)
+                                + " was replaced or deleted, and its content is gone. Open the file again with"
+                                + " consistency quorum")));
+    }
+
+    /**
+     * Finds a version with content in the value of a file's register.
+     *
+     * @param name empty for the current version
+     */
+    public CompletableFuture<Optional<StoredVersion>> find(
+            RegisterKey key, RegisterValue value, Optional<VersionId> name) {
+        return name.map(id -> history.find(key, History.of(value), id)
+                        .thenApply(found -> found.filter(version -> !version.isMarker())))
+                .orElseGet(() -> CompletableFuture.completedFuture(StoredVersion.current(value)));
+    }
+
+    /** The newest version that this node has, as an owner or as a pending write. */
+    public CompletableFuture<RegisterValue> local(RegisterKey key) {
+        return disk.read(tables -> localValue(tables, key));
+    }
+
+    public static Optional<PendingWriteRow> pendingWrite(Store.Snapshot tables, RegisterKey key, VersionId version) {
+        return tables.pendingWrites(key).stream()
+                .filter(row -> row.id().equals(version))
+                .findFirst();
+    }
+
+    public static RegisterValue localValue(Store.Snapshot tables, RegisterKey key) {
+        RegisterValue newest = RegisterValue.decode(tables.register(key).value());
+        for (PendingWriteRow pending : tables.pendingWrites(key)) {
+            RegisterValue written = RegisterValue.decode(pending.value());
+            if (Manifest.follows(written, newest)) {
+                newest = written;
+            }
+        }
+        return newest;
+    }
+}

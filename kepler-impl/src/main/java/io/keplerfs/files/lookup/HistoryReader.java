@@ -1,0 +1,89 @@
+package io.keplerfs.files.lookup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.keplerfs.PutOptions;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Searches a history, its pages included. A future fails like the read of a chunk if a page cannot be read. Thread-safe. */
+public final class HistoryReader {
+    /** Of the pages as they are stored. The collector asks for one upload after the other, and each search reads the same pages. */
+    private static final int CACHED_BYTES = 2 << 20;
+
+    private final ChunkReader chunks;
+    private final Cache<ChunkRef, List<StoredVersion>> pages = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumWeight(CACHED_BYTES)
+            .<ChunkRef, List<StoredVersion>>weigher((chunk, versions) -> chunk.sizeBytes())
+            .build();
+
+    public HistoryReader(ChunkReader chunks) {
+        this.chunks = chunks;
+    }
+
+    public CompletableFuture<List<StoredVersion>> read(RegisterKey key, HistoryPage page) {
+        ChunkRef chunk = page.chunk();
+        List<StoredVersion> cached = pages.getIfPresent(chunk);
+        if (cached != null) {
+            return completedFuture(cached);
+        }
+        Pin pin = new Pin(page.upload(), key.bucket(), key.key());
+        return chunks.readWhole(chunk, pin, PutOptions.DEFAULT_TIMEOUT).thenApply(bytes -> {
+            List<StoredVersion> versions = HistoryFormat.readPage(bytes);
+            pages.put(chunk, versions);
+            return versions;
+        });
+    }
+
+    /** Finds the version or marker of this {@linkplain StoredVersion#isNamed name}. */
+    public CompletableFuture<Optional<StoredVersion>> find(RegisterKey key, History history, VersionId name) {
+        Optional<StoredVersion> near = history.find(name);
+        return near.isPresent()
+                ? completedFuture(near)
+                : search(
+                        key,
+                        history.pages().filter(page -> page.mayHave(name)).iterator(),
+                        version -> version.isNamed(name));
+    }
+
+    /** Whether a version or a page in this value needs the upload. */
+    public CompletableFuture<Boolean> needs(RegisterKey key, RegisterValue value, VersionId upload) {
+        History history = History.of(value);
+        Predicate<History.Item> isOfUpload = item -> item.manifest().upload().equals(upload);
+        if (history.items().stream().anyMatch(isOfUpload)) {
+            return completedFuture(true);
+        }
+        Stream<HistoryPage> candidates =
+                history.pages().filter(page -> page.uploads().covers(upload));
+        return search(key, candidates.iterator(), isOfUpload).thenApply(Optional::isPresent);
+    }
+
+    private CompletableFuture<Optional<StoredVersion>> search(
+            RegisterKey key, Iterator<HistoryPage> left, Predicate<? super StoredVersion> wanted) {
+        if (!left.hasNext()) {
+            return completedFuture(Optional.empty());
+        }
+        return read(key, left.next())
+                .thenApply(versions -> versions.stream().filter(wanted).findFirst())
+                .thenComposeAsync(
+                        found -> found.isPresent() ? completedFuture(found) : search(key, left, wanted),
+                        chunks.loop()::execute);
+    }
+}

@@ -1,0 +1,176 @@
+package io.keplerfs.files.lookup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import io.keplerfs.Consistency;
+import io.keplerfs.ListOptions;
+import io.keplerfs.ListPage;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.LocalDisk;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRange;
+import io.keplerfs.spi.Store;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** Lists the files of a bucket page by page. Thread-safe. */
+public record Lister(
+        Loop loop,
+        LocalDisk disk,
+        RegisterReader reader,
+        AsyncSemaphore listings,
+        BucketCatalog buckets,
+        CurrentVersionReader versions) {
+    /** Entries fetched at a time if they come with their inline bytes. A thousand of them could be 16 MB. */
+    public static final int BATCH = 250;
+
+    /** Folders of which a key is read at a time. */
+    private static final int FOLDERS_TOGETHER = 16;
+
+    /** Starts a listing when it is its turn. Each may hold megabytes of entries, so only a few run at a time. */
+    public <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> listing) {
+        return listings.inTurn(loop, PutOptions.DEFAULT_TIMEOUT, listing);
+    }
+
+    public CompletableFuture<ListPage> list(String bucket, ListOptions options) {
+
+        ListingPageBuilder page = new ListingPageBuilder(options);
+        return buckets.require(bucket, options.consistency(), PutOptions.DEFAULT_TIMEOUT)
+                .thenCompose(found -> inTurn(
+                        () -> fill(bucket, found, options, page, page.start().orElse(""))));
+    }
+
+    private CompletableFuture<ListPage> fill(
+            String bucket, BucketRecord record, ListOptions options, ListingPageBuilder page, String after) {
+        Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+        return entries(bucket, record, options.consistency(), fold, after, options.pageSize() + 1)
+                .thenCompose(found -> {
+                    CompletableFuture<Set<String>> deleted = record.keepsVersions()
+                            ? deletedFolders(bucket, record, options.consistency(), fold, found)
+                            : completedFuture(Set.of());
+                    return deleted.thenCompose(hidden -> {
+                        for (ListResult.Entry entry : found.entries()) {
+                            if (fold.of(entry.key()).isPresent()
+                                    ? !hidden.contains(entry.key())
+                                    : !isMarker(entry.value())) {
+                                page.add(
+                                        entry.key(),
+                                        () -> HistoryFormat.listed(entry.value())
+                                                .newest()
+                                                .info(new RegisterKey(bucket, 0, entry.key())));
+                            }
+                        }
+                        return page.isFull() || !found.more()
+                                ? completedFuture(page.page())
+                                : fill(
+                                        bucket,
+                                        record,
+                                        options,
+                                        page,
+                                        page.resumeAfter(found.next().orElseThrow()));
+                    });
+                });
+    }
+
+    private CompletableFuture<ListResult> entries(
+            String bucket, BucketRecord record, Consistency consistency, Fold fold, String after, int limit) {
+        // A page of one file must not pass a long row of markers one by one.
+        int most = record.keepsVersions() ? Math.max(limit, BATCH) : limit;
+        return consistency == Consistency.LOCAL
+                ? disk.read(tables -> local(tables, bucket, record, fold, after, Math.min(most, BATCH)))
+                : reader.list(bucket, record.shards(), fold, after, most, false, PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    private static boolean isMarker(RegisterValue listed) {
+        return HistoryFormat.listed(listed).newest().isMarker();
+    }
+
+    /** The entries whose folders hold nothing but markers. Mostly the key that stands for a folder proves the opposite. */
+    private CompletableFuture<Set<String>> deletedFolders(
+            String bucket, BucketRecord record, Consistency consistency, Fold fold, ListResult found) {
+        Set<String> deleted = ConcurrentHashMap.newKeySet();
+        List<String> keys = found.entries().stream()
+                .map(ListResult.Entry::key)
+                .filter(key -> fold.of(key).isPresent())
+                .toList();
+        Function<String, CompletableFuture<?>> check = key -> versions.read(
+                        record.registerOf(bucket, key), consistency, PutOptions.DEFAULT_TIMEOUT)
+                .thenCompose(value -> StoredVersion.current(value).isPresent()
+                        ? completedFuture(true)
+                        : hasFile(bucket, record, consistency, fold.of(key).orElseThrow(), ""))
+                .thenApply(shown -> shown || deleted.add(key));
+        return loop.forEach(Lists.partition(keys, FOLDERS_TOGETHER), some -> Futures.all(some, check))
+                .thenApply(checked -> deleted);
+    }
+
+    private CompletableFuture<Boolean> hasFile(
+            String bucket, BucketRecord record, Consistency consistency, String folder, String after) {
+        return entries(bucket, record, consistency, new Fold(folder, ""), after, BATCH)
+                .thenCompose(found -> {
+                    boolean any = found.entries().stream().anyMatch(entry -> !isMarker(entry.value()));
+                    return any || !found.more()
+                            ? completedFuture(any)
+                            : hasFile(
+                                    bucket,
+                                    record,
+                                    consistency,
+                                    folder,
+                                    found.next().orElseThrow());
+                });
+    }
+
+    /** Lists what this node has: its own copies and its pending writes. */
+    private static ListResult local(
+            Store.Snapshot tables, String bucket, BucketRecord record, Fold fold, String after, int limit) {
+        List<PendingWriteRow> allPending = tables.pendingWrites(bucket);
+        // A pending delete may be of the one key that stands for a folder. Then every key is looked at.
+        Fold folded = allPending.isEmpty() ? fold : new Fold(fold.prefix(), "");
+        List<Integer> shards = IntStream.range(0, record.shards()).boxed().toList();
+        TreeMap<String, RegisterValue> values = new TreeMap<>(RegisterKey::compareKeys);
+        tables.registers(RegisterRange.above(bucket, shards, folded, after, limit + 1))
+                .forEach(row -> values.put(row.key().key(), RegisterValue.decode(row.value())));
+        allPending.stream()
+                .map(PendingWriteRow::key)
+                .distinct()
+                .filter(key -> key.key().startsWith(fold.prefix()) && RegisterKey.compareKeys(key.key(), after) > 0)
+                .sorted(Comparator.comparing(RegisterKey::key, RegisterKey::compareKeys))
+                .limit(limit + 1)
+                .forEach(key -> values.put(key.key(), CurrentVersionReader.localValue(tables, key)));
+        List<ListResult.Entry> entries = new ArrayList<>();
+        String last = after;
+        for (Map.Entry<String, RegisterValue> entry : Iterables.limit(values.entrySet(), limit)) {
+            last = entry.getKey();
+            if (folded.of(last).isPresent() || !entry.getValue().absent()) {
+                entries.add(new ListResult.Entry(last, Ballot.ZERO, entry.getValue()));
+            }
+        }
+        boolean more = values.size() > limit;
+        // Deleted keys are left out of the page, but they count as progress.
+        return entries.isEmpty() && more
+                ? local(tables, bucket, record, fold, last, limit)
+                : new ListResult(entries, more);
+    }
+}

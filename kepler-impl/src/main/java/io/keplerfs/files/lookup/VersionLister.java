@@ -1,0 +1,218 @@
+package io.keplerfs.files.lookup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Lists;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.VersionPage;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Builds one page of a listing of versions. It runs once, and each step waits for the one before. */
+public final class VersionLister {
+    private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
+
+    /** Registers that are read at a time. Most have less than 64 KiB. */
+    private static final int READ_TOGETHER = 16;
+
+    private final CurrentVersionReader current;
+    private final Loop loop;
+    private final RegisterReader reader;
+    private final String bucket;
+    private final BucketRecord record;
+    private final ListOptions options;
+    private final Fold fold;
+    private final List<FileVersion> versions = new ArrayList<>();
+
+    /** The files of {@link #versions}, and of the first version for which the page had no room. */
+    private final List<FileInfo> offered = new ArrayList<>();
+
+    private final List<String> prefixes = new ArrayList<>();
+    private Optional<String> last = Optional.empty();
+    private Optional<VersionId> lastVersion = Optional.empty();
+    private int weight;
+    private boolean overflowed;
+
+    public VersionLister(
+            Loop loop,
+            RegisterReader reader,
+            CurrentVersionReader current,
+            String bucket,
+            BucketRecord record,
+            ListOptions options) {
+        this.loop = loop;
+        this.reader = reader;
+        this.current = current;
+        this.bucket = bucket;
+        this.record = record;
+        this.options = options;
+        this.fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+    }
+
+    public CompletableFuture<VersionPage> run(Optional<VersionId> afterVersion) {
+        String after = options.after().orElse("");
+        boolean withinKey = afterVersion.isPresent()
+                && !after.isEmpty()
+                && after.startsWith(fold.prefix())
+                && fold.of(after).isEmpty();
+        CompletableFuture<Void> rest = withinKey ? addOlder(after, afterVersion.orElseThrow()) : completedFuture(null);
+        return rest.thenCompose(added -> addKeys(after.startsWith(fold.prefix()) ? fold.beyond(after) : after))
+                .thenApply(full -> page());
+    }
+
+    /**
+     * The caller may remove the last version before it asks for the next page, which then begins at the first lower id. Writes that
+     * overlap are not in the order of their ids. So a page ends a little earlier if the next version has a higher id.
+     */
+    private VersionPage page() {
+        if (!overflowed) {
+            return new VersionPage(versions, prefixes, Optional.empty(), Optional.empty());
+        }
+        int end = versions.size();
+        while (end > 0 && end < offered.size() && rises(offered.get(end - 1), offered.get(end))) {
+            end--;
+        }
+        if (end == versions.size()
+                || end == 0
+                || !offered.get(end - 1).key().equals(offered.get(end).key())) {
+            return new VersionPage(versions, prefixes, last, lastVersion);
+        }
+        return new VersionPage(
+                versions.subList(0, end),
+                prefixes,
+                last,
+                Optional.of(offered.get(end - 1).version()));
+    }
+
+    private static boolean rises(FileInfo one, FileInfo next) {
+        return one.key().equals(next.key())
+                && one.version().compareTo(next.version()) < 0
+                && !isOfSameMillisecond(one.version(), next.version());
+    }
+
+    /** Adds the versions behind this one. If it is gone, those from the first lower id on. No page before that place is read. */
+    private CompletableFuture<Void> addOlder(String key, VersionId name) {
+        RegisterKey register = record.registerOf(bucket, key);
+        return read(register)
+                .thenCompose(history -> current.history()
+                        .find(register, history, name)
+                        .thenCompose(found -> {
+                            if (found.isEmpty() && name.equals(VersionId.NONE)) {
+                                return addHistory(register, history, page -> true, version -> true);
+                            }
+                            AtomicBoolean begun = new AtomicBoolean();
+                            Predicate<VersionId> begins =
+                                    id -> begun.get() || id.compareTo(name) < 0 || isOfSameMillisecond(id, name);
+                            return found.isPresent()
+                                    ? addHistory(
+                                            register,
+                                            history,
+                                            page -> begun.get() || page.mayHave(name),
+                                            version -> begun.getAndSet(begun.get() || version.isNamed(name)))
+                                    : addHistory(
+                                            register,
+                                            history,
+                                            page -> begins.test(page.ids().lowest()),
+                                            version -> {
+                                                begun.set(begins.test(version.id()));
+                                                return begun.get();
+                                            });
+                        }));
+    }
+
+    /** Such ids tell no order, even of writes that came one after the other. */
+    private static boolean isOfSameMillisecond(VersionId one, VersionId other) {
+        return one.notBeforeMillis().isPresent() && one.notBeforeMillis().equals(other.notBeforeMillis());
+    }
+
+    private CompletableFuture<Void> addKeys(String after) {
+        if (overflowed) {
+            return completedFuture(null);
+        }
+        int limit = options.pageSize() + 1 - versions.size() - prefixes.size();
+        return reader.list(bucket, record.shards(), fold, after, limit, false, TIMEOUT)
+                .thenCompose(found -> loop.forEach(Lists.partition(found.entries(), READ_TOGETHER), this::addEntries)
+                        .thenApply(added -> found.next()))
+                .thenCompose(Futures.ifPresent(key -> addKeys(fold.beyond(key))));
+    }
+
+    private CompletableFuture<Void> addEntries(List<ListResult.Entry> entries) {
+        List<Supplier<CompletableFuture<?>>> steps =
+                overflowed ? List.of() : entries.stream().map(this::prepare).toList();
+        return loop.forEach(steps, Supplier::get);
+    }
+
+    /** Begins to read what the entry needs, and returns the step that adds it. */
+    private Supplier<CompletableFuture<?>> prepare(ListResult.Entry entry) {
+        Optional<String> folder = fold.of(entry.key());
+        if (folder.isPresent()) {
+            return () -> completedFuture(takes(folder.get(), Optional.empty()) && prefixes.add(folder.get()));
+        }
+        RegisterKey register = record.registerOf(bucket, entry.key());
+        HistoryFormat.Listed listed = HistoryFormat.listed(entry.value());
+        CompletableFuture<History> history =
+                listed.hasOlder() ? read(register) : completedFuture(new History(List.of(listed.newest())));
+        return () -> history.thenCompose(found -> addHistory(register, found, page -> true, version -> true));
+    }
+
+    private CompletableFuture<History> read(RegisterKey register) {
+        return current.newest(register, TIMEOUT).thenApply(History::of);
+    }
+
+    private CompletableFuture<Void> addHistory(
+            RegisterKey key, History history, Predicate<HistoryPage> needed, Predicate<StoredVersion> wanted) {
+        return loop.forEach(history.items(), item -> {
+            CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
+                    ? completedFuture(List.of(version))
+                    : overflowed || !needed.test((HistoryPage) item)
+                            ? completedFuture(List.of())
+                            : current.history().read(key, (HistoryPage) item);
+            return some.thenAccept(found -> found.stream()
+                    .filter(wanted)
+                    .forEachOrdered(version ->
+                            add(version.describe(key, version == history.items().get(0)))));
+        });
+    }
+
+    private void add(FileVersion version) {
+        if (!overflowed) {
+            offered.add(version.file());
+        }
+        if (takes(version.file().key(), Optional.of(version.file().version()))) {
+            versions.add(version);
+            weight += ListingPageBuilder.weight(version.file());
+        }
+    }
+
+    /** Whether the page has room for one more entry, which then is its last. */
+    private boolean takes(String name, Optional<VersionId> version) {
+        overflowed |=
+                versions.size() + prefixes.size() == options.pageSize() || weight >= ListingPageBuilder.FULL_WEIGHT;
+        if (!overflowed) {
+            last = Optional.of(name);
+            lastVersion = version;
+        }
+        return !overflowed;
+    }
+}

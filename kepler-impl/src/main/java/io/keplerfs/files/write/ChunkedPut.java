@@ -1,0 +1,174 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Receipt;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.files.commit.NewVersion;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.content.RunningUploads;
+import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.content.UploadCommit;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.ManifestCommitter.Terms;
+import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.spi.DiskFullException;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts files in chunks. The stages of a put run one after the other, and each passes its result on. Thread-safe.
+ *
+ * @param hashing runs the functions of the application
+ */
+public record ChunkedPut(
+        Loop loop,
+        Executor hashing,
+        Registers registers,
+        CurrentVersionReader versions,
+        RunningUploads uploads,
+        FileCommitter committer) {
+    /** The last step before a commit, which can still stop it. */
+    interface CommitGate {
+        CommitGate OPEN = (version, manifest) -> completedFuture(BallotWindow.ANY);
+
+        /** Completes with the ballots under which the manifest may be committed. */
+        CompletableFuture<BallotWindow> pass(VersionId version, Manifest manifest);
+
+        /** Stops the commit if the caller was interrupted. */
+        static CommitGate of(UploadSource source) {
+            return (version, manifest) -> source.beginCommit(version).thenApply(begun -> BallotWindow.ANY);
+        }
+    }
+
+    /** Where a put goes, and under which id. */
+    private record Target(RegisterKey register, VersionId version, PutOptions options) {}
+
+    /**
+     * The stages of a put, in order.
+     *
+     * @param chunker stores the chunks, and completes with their manifest
+     */
+    CompletableFuture<FileInfo> run(
+            String bucket,
+            String key,
+            PutOptions options,
+            Function<Upload, CompletableFuture<Manifest>> chunker,
+            CommitGate gate) {
+        return findTarget(bucket, key, options)
+                .thenCompose(target -> uploads.begin(target.register(), options)
+                        .thenCompose(commit -> completedFuture(commit.upload())
+                                .thenCompose(chunker)
+                                .thenCompose(manifest -> addNotesAtEnd(manifest, options))
+                                .thenCompose(manifest -> commitBehind(gate, target, manifest, commit))
+                                .whenComplete((file, failure) -> commit.end())));
+    }
+
+    private CompletableFuture<Target> findTarget(String bucket, String key, PutOptions options) {
+        return committer
+                .findRegister(bucket, key, options.durability(), options.timeout())
+                .thenCompose(register -> checkConditionEarly(register, options)
+                        .thenCompose(holds -> registers.chosenOrNewVersion(options.version()))
+                        .thenApply(version -> new Target(register, version, options)));
+    }
+
+    /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
+    public CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
+        WriteCondition condition = WriteCondition.of(options);
+        if (condition.isNone() || options.isRetry()) {
+            return completedFuture(null);
+        }
+        return versions.newest(register, options.timeout()).thenCompose(current -> {
+            try {
+                condition.check(register, current, StoredVersion.current(current));
+                return completedFuture(null);
+            } catch (KeplerException violated) {
+                return failedFuture(violated);
+            }
+        });
+    }
+
+    private CompletableFuture<Manifest> addNotesAtEnd(Manifest manifest, PutOptions options) {
+        return options.notesAtEnd().isEmpty()
+                ? completedFuture(manifest)
+                : withLastNotesOnWorker(options).thenApply(noted -> manifest.withNotes(noted.notes()));
+    }
+
+    /** Asks for the notes that come at the end. That runs code of the application, so the loop never calls it. */
+    static CompletableFuture<PutOptions> withLastNotes(PutOptions options) {
+        try {
+            PutOptions noted = options.notesAtEnd()
+                    .map(source -> options.withNotes(source.get()))
+                    .orElse(options);
+            NameRules.checkNotes(noted.notes());
+            return completedFuture(noted);
+        } catch (InvalidRequestException | RuntimeException refused) {
+            return failedFuture(refused);
+        }
+    }
+
+    CompletableFuture<PutOptions> withLastNotesOnWorker(PutOptions options) {
+        return completedFuture(options).thenComposeAsync(ChunkedPut::withLastNotes, hashing);
+    }
+
+    /** The gate is the point of no return. Behind it the file may appear, even if this node crashes. */
+    private CompletableFuture<FileInfo> commitBehind(
+            CommitGate gate, Target target, Manifest manifest, UploadCommit commit) {
+        Function<BallotWindow, CompletableFuture<FileInfo>> write =
+                allowed -> target.options().durability() == Durability.FAST
+                        ? commitHere(target, manifest, commit)
+                        : commitAtOwners(target, manifest, commit, allowed);
+        return gate.pass(target.version(), manifest).thenComposeAsync(write, loop::execute);
+    }
+
+    private CompletableFuture<FileInfo> commitAtOwners(
+            Target target, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
+        PutOptions options = target.options();
+        Upload upload = commit.upload();
+        NewVersion put = committer.edit(target.register(), target.version(), manifest, WriteCondition.of(options));
+        return commit.run(put.id, manifest, inTime -> committer.commit(put, Terms.of(options, allowed.and(inTime))))
+                .thenApply(done -> {
+                    int copies = Math.min(upload.fewestCopies(), done.acked().size());
+                    Receipt receipt =
+                            FileCommitter.receipt(options, done, copies, upload.owners(), upload.lackingOwners());
+                    return put.info().withReceipt(receipt);
+                });
+    }
+
+    private CompletableFuture<FileInfo> commitHere(Target target, Manifest manifest, UploadCommit commit) {
+        Upload upload = commit.upload();
+        return upload.hintsOfFastWrite(manifest)
+                .exceptionallyCompose(failure -> failedFuture(withoutHints(target, CompletionFailures.unwrap(failure))))
+                .thenCompose(hints -> {
+                    commit.keepReferences();
+                    return committer.putFast(
+                            target.register(), target.version(), manifest, target.options(), hints, upload.owners());
+                });
+    }
+
+    private static UnavailableException withoutHints(Target target, @Nullable Throwable failure) {
+        String message = "put " + ManifestCommitter.name(target.register())
+                + ": this node could not record which owners lack its chunks (" + failure + "). Nothing was changed";
+        return failure instanceof DiskFullException
+                ? UnavailableException.noSpace(message, failure)
+                : new UnavailableException(message, failure);
+    }
+}

@@ -1,0 +1,113 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Receipt;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.commit.NewVersion;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.ManifestCommitter.Terms;
+import io.keplerfs.files.fast.FastWrites;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/** Makes a put or a delete the newest version of its file: at the owners, or on this node for a fast write. Thread-safe. */
+public record FileCommitter(
+        Loop loop, Views views, NodeId self, BucketCatalog buckets, HistoryWriter history, FastWrites fastWrites) {
+    /** Finds the register of a file. Fails if its bucket is missing, or takes no write of this durability. */
+    CompletableFuture<RegisterKey> findRegister(String bucket, String key, Durability durability, Duration timeout) {
+        return (durability == Durability.FAST ? bucketForFast(bucket, timeout) : buckets.require(bucket, timeout))
+                .thenApply(record -> record.registerOf(bucket, key));
+    }
+
+    private CompletableFuture<BucketRecord> bucketForFast(String bucket, Duration timeout) {
+        return buckets.requireLocal(bucket, timeout)
+                .thenCompose(record -> record.keepsVersions()
+                        ? failedFuture(
+                                new InvalidRequestException("bucket '" + bucket + "' keeps versions, and a fast write"
+                                        + " cannot tell their order. Use durability quorum or all"))
+                        : completedFuture(record));
+    }
+
+    NewVersion edit(RegisterKey register, VersionId version, Manifest manifest, WriteCondition condition) {
+        return new NewVersion(buckets, loop, register, version, manifest, condition);
+    }
+
+    /**
+     * Looks the bucket up again, because an upload can take hours. A pending fast write of this node that the commit overwrites must not
+     * become a conflict.
+     */
+    CompletableFuture<ChangeResult.Done> commit(NewVersion edit, Terms terms) {
+        return buckets.require(edit.key.bucket(), terms.timeout())
+                .thenCompose(record -> record.keepsVersions()
+                        ? history.add(edit, terms)
+                        : history.commit(edit.key, edit.id, edit, terms))
+                .thenCompose(
+                        done -> fastWrites.overwritten(edit.key, done.value()).thenApply(noted -> done));
+    }
+
+    static Receipt receipt(
+            PutOptions options, ChangeResult.Done done, int copies, Set<NodeId> chunkOwners, Set<NodeId> lacking) {
+        Set<NodeId> owners = new TreeSet<>(chunkOwners);
+        owners.addAll(done.acked());
+        owners.addAll(done.unacked());
+        Set<NodeId> pending = new TreeSet<>(lacking);
+        pending.addAll(done.unacked());
+        return new Receipt(options.durability(), copies, List.copyOf(owners), List.copyOf(pending));
+    }
+
+    /** Makes the manifest and the hints for its chunks durable on this node only. {@link FastWrites} delivers it later. */
+    CompletableFuture<FileInfo> putFast(
+            RegisterKey register,
+            VersionId version,
+            Manifest manifest,
+            PutOptions options,
+            List<QueueRow> hints,
+            Set<NodeId> chunkOwners) {
+        ChangeFunction.Write write = new ChangeFunction.Write(manifest.toBytes(), false);
+        return fastWrites
+                .write(register, version, options.isRetry(), write, tables -> hints.forEach(tables::enqueue))
+                .thenApply(value ->
+                        manifest.info(register, value.id(), false).withReceipt(fastReceipt(register, chunkOwners)));
+    }
+
+    private Receipt fastReceipt(RegisterKey register, Set<NodeId> chunkOwners) {
+        Set<NodeId> pending = new TreeSet<>(chunkOwners);
+        views.ownersOf(register).sets().forEach(pending::addAll);
+        List<NodeId> owners = List.copyOf(pending);
+        pending.remove(self);
+        return new Receipt(Durability.FAST, 1, owners, List.copyOf(pending));
+    }
+
+    /** Makes a tombstone durable on this node only. Completes with whether the current value is a file. */
+    CompletableFuture<Boolean> deleteFast(
+            RegisterKey register, VersionId version, RegisterValue current, boolean isRetry) {
+        WriteTime now = WriteTime.fast(loop, Optional.of(version), isRetry);
+        ChangeFunction.Write write = new ChangeFunction.Write(Manifest.tombstone(Manifest.tokenOf(current), now), true);
+        return fastWrites
+                .write(register, version, isRetry, write, tables -> {})
+                .thenApply(written -> !current.absent());
+    }
+}

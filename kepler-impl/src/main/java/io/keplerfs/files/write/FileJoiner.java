@@ -1,0 +1,190 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
+import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.write.ChunkedPut.CommitGate;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Copies files, and joins pieces of them. Thread-safe. */
+public final class FileJoiner {
+    /** Each join holds up to a few megabytes of ids and hints. */
+    private static final int MOST_RUNNING = 16;
+
+    private final NodeContext node;
+    private final CurrentVersionReader versions;
+    private final BucketCatalog buckets;
+    private final FileWriter writer;
+    private final AsyncSemaphore turns =
+            new AsyncSemaphore(MOST_RUNNING, "this node joins " + MOST_RUNNING + " files already");
+
+    public FileJoiner(NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, FileWriter writer) {
+        this.node = node;
+        this.versions = versions;
+        this.buckets = buckets;
+        this.writer = writer;
+    }
+
+    public static void refuseFast(PutOptions options) throws InvalidRequestException {
+        if (options.durability() == Durability.FAST) {
+            throw new InvalidRequestException(
+                    "copies and uploads in parts need other nodes, so they cannot be fast. Use durability quorum or all");
+        }
+    }
+
+    /** @param options with a version id */
+    public CompletableFuture<FileInfo> join(String bucket, String key, List<Piece> pieces, PutOptions options) {
+        if (options.notesAtEnd().isPresent()) {
+            return writer.chunkedPut()
+                    .withLastNotesOnWorker(options)
+                    .thenCompose(noted -> join(bucket, key, pieces, noted));
+        }
+        CompletableFuture<FileInfo> written = pieces.size() == 1
+                ? find(pieces.get(0), options.timeout()).thenCompose(source -> copy(bucket, key, source, options))
+                : write(bucket, key, options, join -> addAll(join, pieces, options.timeout()), CommitGate.OPEN);
+        return !options.isRetry()
+                ? written
+                : written.thenCompose(file -> asStored(file, options.timeout()))
+                        .exceptionallyCompose(Futures.recover(
+                                NotFoundException.class, gone -> earlierAttempt(bucket, key, options, gone)));
+    }
+
+    private CompletableFuture<Manifest> addAll(Join join, List<Piece> pieces, Duration timeout) {
+        // All pieces of one file that name no version must be of the same one.
+        Map<RegisterKey, VersionId> seen = new HashMap<>();
+        Function<Integer, CompletableFuture<?>> add =
+                at -> find(pieces.get(at), timeout).thenCompose(source -> {
+                    VersionId wanted = pieces.get(at).version().isPresent()
+                            ? source.version()
+                            : seen.computeIfAbsent(source.register(), unseen -> source.version());
+                    return wanted.equals(source.version())
+                            ? join.add(at + 1, "", source)
+                            : failedFuture(new UnavailableException(ManifestCommitter.name(source.register())
+                                    + " was replaced during the join. Try again"));
+                });
+        return node.loop()
+                .forEach(IntStream.range(0, pieces.size()).boxed().toList(), add)
+                .thenCompose(added -> join.finish());
+    }
+
+    private CompletableFuture<FileInfo> copy(String bucket, String key, StoredRange source, PutOptions given) {
+        PutOptions options =
+                source.isWhole() && given.notes().equals(Notes.NONE) ? inherit(source.manifest(), given) : given;
+        try {
+            NameRules.checkDescription(options);
+        } catch (InvalidRequestException tooLong) {
+            return failedFuture(tooLong);
+        }
+        return source.manifest().content() instanceof Manifest.Inline inline
+                ? source.bytesOf(inline)
+                        .thenCompose(bytes -> writer.putInline(
+                                bucket, key, bytes, options, options.version().orElseThrow()))
+                : write(bucket, key, options, join -> join.copy(source), CommitGate.OPEN);
+    }
+
+    private static PutOptions inherit(Manifest source, PutOptions given) {
+        PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
+                ? given.withContentType(source.contentType())
+                : given;
+        return typed.withMetadata(given.metadata().isEmpty() ? source.metadata() : Map.of())
+                .withNotes(source.notes().withHold(Hold.NONE));
+    }
+
+    /** Writes the file that a join builds. */
+    CompletableFuture<FileInfo> write(
+            String bucket,
+            String key,
+            PutOptions options,
+            Function<Join, CompletableFuture<Manifest>> build,
+            CommitGate gate) {
+
+        Function<Upload, Join> begin = upload -> new Join(node, versions, upload);
+        return turns.inTurn(
+                node.loop(),
+                options.timeout(),
+                () -> writer.chunkedPut().run(bucket, key, options, begin.andThen(build), gate));
+    }
+
+    /** The first attempt may have found other versions of the sources than this one. */
+    private CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
+        return find(Piece.of(file), timeout)
+                .thenApply(stored -> stored.manifest()
+                        .info(stored.register(), file.version(), file.versioned())
+                        .withReceipt(file.receipt().orElse(null)))
+                .exceptionally(replaced -> file);
+    }
+
+    /** The source of a repeated join is gone. The first attempt may have found it, and may even have replaced it. */
+    private CompletableFuture<FileInfo> earlierAttempt(
+            String bucket, String key, PutOptions options, NotFoundException gone) {
+        VersionId version = options.version().orElseThrow();
+        IndeterminateException unknown = new IndeterminateException(
+                gone.getMessage() + ", but an earlier attempt may have written version " + version
+                        + ". Read the target to see what it holds",
+                version);
+        return buckets.registerOf(bucket, key, options.timeout())
+                .thenCompose(register -> node.registers()
+                        .resolve(register, version, BallotWindow.ANY, options.timeout())
+                        .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                        .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
+                                .thenCompose(found -> found.isPresent()
+                                        ? completedFuture(found.get().info(register))
+                                        : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown))));
+    }
+
+    /** Reads the version that a piece names. */
+    CompletableFuture<StoredRange> find(Piece piece, Duration timeout) {
+        return buckets.registerOf(piece.bucket(), piece.key(), timeout)
+                .thenCompose(register -> versions.newest(register, timeout)
+                        .thenCompose(value -> versions.find(register, value, piece.version()))
+                        .thenCompose(found -> range(piece, register, found)));
+    }
+
+    private static CompletableFuture<StoredRange> range(
+            Piece piece, RegisterKey register, Optional<StoredVersion> found) {
+        String name = "the source " + ManifestCommitter.name(register);
+        if (found.isEmpty()) {
+            return failedFuture(new NotFoundException(
+                    name + piece.version().map(id -> " has no version " + id).orElse(" does not exist")));
+        }
+        Manifest manifest = found.get().manifest();
+        long rest = manifest.sizeBytes() - piece.offset();
+        long length = piece.length() == Piece.TO_END ? Math.max(0, rest) : piece.length();
+        return length <= rest
+                ? completedFuture(
+                        new StoredRange(register, found.get().id(), manifest, piece.offset(), piece.offset() + length))
+                : failedFuture(new InvalidRequestException(name + " has " + manifest.sizeBytes()
+                        + " bytes, too few for " + length + " bytes from offset " + piece.offset()));
+    }
+}

@@ -1,0 +1,94 @@
+package io.keplerfs.files.write;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.files.commit.NewVersion;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.ManifestCommitter.Terms;
+import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.write.ChunkedPut.CommitGate;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Puts and deletes files. Thread-safe.
+ *
+ * @param inlineLimitBytes largest file that is stored within its manifest
+ */
+public record FileWriter(
+        Loop loop,
+        int inlineLimitBytes,
+        Registers registers,
+        CurrentVersionReader versions,
+        RoomCheck room,
+        ChunkedPut chunkedPut,
+        FileCommitter committer) {
+    /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
+    public CompletableFuture<FileInfo> put(String bucket, String key, UploadSource source, PutOptions options) {
+        return source.first(inlineLimitBytes + 1)
+                .thenCompose(first -> first.length > inlineLimitBytes
+                        ? chunkedPut.run(bucket, key, options, upload -> upload.store(source), CommitGate.of(source))
+                        : ChunkedPut.withLastNotes(options)
+                                .thenCompose(noted -> registers
+                                        .chosenOrNewVersion(options.version())
+                                        .thenCompose(source::beginCommit)
+                                        .thenCompose(version -> putInline(bucket, key, first, noted, version))));
+    }
+
+    /** Puts a small file, which is stored within its manifest. */
+    public CompletableFuture<FileInfo> putInline(
+            String bucket, String key, byte[] content, PutOptions options, VersionId version) {
+        return committer
+                .findRegister(bucket, key, options.durability(), options.timeout())
+                .thenCompose(register -> room.require(register, content.length, options)
+                        .thenCompose(enough -> putInline(register, content, options, version)));
+    }
+
+    private CompletableFuture<FileInfo> putInline(
+            RegisterKey register, byte[] content, PutOptions options, VersionId version) {
+        Manifest manifest = Manifest.of(version, content.length, loop, options, new Manifest.Inline(content));
+        if (options.durability() == Durability.FAST) {
+            return committer.putFast(register, version, manifest, options, List.of(), Set.of());
+        }
+        NewVersion put = committer.edit(register, version, manifest, WriteCondition.of(options));
+        return committer
+                .commit(put, Terms.of(options, BallotWindow.ANY))
+                .thenApply(done -> put.info()
+                        .withReceipt(FileCommitter.receipt(
+                                options, done, done.acked().size(), Set.of(), Set.of())));
+    }
+
+    /** Deletes with the default options. Completes with whether there was a file. */
+    CompletableFuture<Boolean> delete(String bucket, String key) {
+        return registers.newVersion().thenCompose(id -> delete(bucket, key, DeleteOptions.defaults(), id));
+    }
+
+    /** Completes with whether there was a file. */
+    public CompletableFuture<Boolean> delete(String bucket, String key, DeleteOptions options, VersionId version) {
+        return committer
+                .findRegister(bucket, key, options.durability(), options.timeout())
+                .thenCompose(register -> {
+                    if (options.durability() == Durability.FAST) {
+                        return versions.local(register)
+                                .thenCompose(
+                                        current -> committer.deleteFast(register, version, current, options.isRetry()));
+                    }
+                    Manifest marker = Manifest.marker(version, WriteTime.now(loop));
+                    NewVersion delete = committer.edit(register, version, marker, WriteCondition.of(options));
+                    return committer
+                            .commit(delete, Terms.of(options))
+                            .thenApply(done -> delete.existed().orElse(options.isRetry()));
+                });
+    }
+}

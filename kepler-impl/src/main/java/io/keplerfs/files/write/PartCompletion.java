@@ -1,0 +1,217 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Comparators;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.content.RunningUploads;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.write.PartUploadRecord.Attempt;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Completes one upload in parts. The order of its steps keeps every chunk pinned at all times:
+ *
+ * <ol>
+ *   <li>pin the chunks of the chosen parts under a new upload,
+ *   <li>set the record to COMPLETING, which fails if an abort or another completion was first,
+ *   <li>commit the manifest,
+ *   <li>set the record to DONE,
+ *   <li>delete the parts, which releases their own pins.
+ * </ol>
+ */
+public final class PartCompletion {
+    private static final int MOST_NAMED = 20;
+
+    private final Parts parts;
+    private final BucketCatalog buckets;
+    private final RunningUploads uploads;
+    private final PartUploadRecords records;
+    private final PartUploadName name;
+    private final PutOptions given;
+    private final Duration timeout;
+
+    /** The record as this completion has set it to COMPLETING. */
+    private volatile @Nullable PartUploadRecord claimed;
+
+    /** @param given options with a version id */
+    public PartCompletion(
+            Parts parts, BucketCatalog buckets, RunningUploads uploads, PartUploadName name, PutOptions given) {
+        this.parts = parts;
+        this.buckets = buckets;
+        this.uploads = uploads;
+        this.records = parts.records();
+        this.name = name;
+        this.given = given;
+        this.timeout = given.timeout();
+    }
+
+    /** The tags of the chosen parts by number. */
+    public static SortedMap<Integer, String> tagsOf(List<PartChoice> parts) throws InvalidRequestException {
+        if (parts.isEmpty() || !Comparators.isInOrder(parts, Comparator.comparingInt(PartChoice::number))) {
+            throw new InvalidRequestException("choose at least one part, and list the parts by rising number");
+        }
+        SortedMap<Integer, String> tags = new TreeMap<>();
+        parts.forEach(part -> tags.put(part.number(), part.tag()));
+        return tags;
+    }
+
+    /** @param choice empty for all parts */
+    public CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
+        return unlessDone(
+                choice,
+                open -> parts.list(name, timeout)
+                        .thenCompose(stored -> check(open, choice, stored))
+                        .thenCompose(tags -> write(open, tags))
+                        // The reason may be a completion through another node, which has written the file and deleted
+                        // the parts.
+                        .exceptionallyCompose(failure -> claimed == null
+                                ? unlessDone(choice, still -> failedFuture(failure))
+                                : failedFuture(failure)));
+    }
+
+    private CompletableFuture<FileInfo> unlessDone(
+            Optional<SortedMap<Integer, String>> choice,
+            Function<PartUploadRecord, CompletableFuture<FileInfo>> ifOpen) {
+        return records.settled(name, timeout)
+                .thenCompose(found -> PartUploadRecords.require(name, found))
+                .thenCompose(record -> {
+                    if (record.state() == State.OPEN) {
+                        return ifOpen.apply(record);
+                    }
+                    String completed = record.attempt().orElseThrow().choice();
+                    return choice.isEmpty() || hashOf(choice.get()).equals(completed)
+                            ? completedFuture(record.file(name))
+                            : failedFuture(new PreconditionFailedException(name + " was completed with other parts"));
+                });
+    }
+
+    private CompletableFuture<SortedMap<Integer, String>> check(
+            PartUploadRecord open, Optional<SortedMap<Integer, String>> choice, List<PartInfo> parts) {
+        SortedMap<Integer, String> stored = new TreeMap<>();
+        parts.forEach(part -> stored.put(part.number(), part.tag()));
+        SortedMap<Integer, String> chosen = choice.orElse(stored);
+        int highest = stored.isEmpty() ? 1 : stored.lastKey();
+        int required = open.layout().map(PartLayout::parts).orElse(choice.isPresent() ? 0 : highest);
+        Set<Integer> missing = new TreeSet<>(chosen.keySet());
+        IntStream.rangeClosed(1, required).forEach(missing::add);
+        missing.removeIf(
+                number -> stored.containsKey(number) && stored.get(number).equals(chosen.get(number)));
+        return missing.isEmpty() ? completedFuture(chosen) : failedFuture(lacks(missing));
+    }
+
+    private InvalidRequestException lacks(Set<Integer> missing) {
+        return new InvalidRequestException(name + " lacks these parts, or has others than the chosen ones: "
+                + missing.stream().limit(MOST_NAMED).map(String::valueOf).collect(Collectors.joining(", "))
+                + (missing.size() > MOST_NAMED ? " and " + (missing.size() - MOST_NAMED) + " more" : "")
+                + ". Send them first");
+    }
+
+    private CompletableFuture<FileInfo> write(PartUploadRecord open, SortedMap<Integer, String> tags) {
+        String choice = hashOf(tags);
+        ChunkedPut.CommitGate gate = (version, manifest) -> claim(open, version, choice, manifest);
+        return parts.joiner()
+                .write(name.bucket(), name.key(), options(open, choice), join -> addParts(join, tags), gate)
+                .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
+                .thenCompose(this::finish);
+    }
+
+    /** An earlier attempt that may have happened is repeated under its id, so that the file is written once at most. */
+    private PutOptions options(PartUploadRecord open, String choice) {
+        PutOptions options = WriteCondition.of(given)
+                .orElse(open.condition())
+                .addTo(Parts.plain(given))
+                .withContentType(open.contentType())
+                .withMetadata(open.metadata())
+                .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
+        VersionId own = given.version().orElseThrow();
+        PutOptions noted = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
+        return open.attempt()
+                .filter(earlier -> earlier.choice().equals(choice))
+                .map(earlier -> noted.retryOf(earlier.version()))
+                .orElseGet(() -> given.isRetry() ? noted.retryOf(own) : noted.withVersion(own));
+    }
+
+    /** Compares the tags again, because a part may have been replaced or deleted since the check. */
+    private CompletableFuture<Manifest> addParts(Join join, SortedMap<Integer, String> tags) {
+        Map<Integer, String> left = new TreeMap<>(tags);
+        return parts.forEach(name, timeout, stored -> {
+                    PartInfo part = Parts.info(stored);
+                    return left.remove(part.number(), part.tag())
+                            ? join.add(part.number(), part.tag(), stored)
+                            : completedFuture(null);
+                })
+                .thenCompose(added -> left.isEmpty() ? join.finish() : failedFuture(lacks(left.keySet())));
+    }
+
+    private CompletableFuture<BallotWindow> claim(
+            PartUploadRecord open, VersionId version, String choice, Manifest manifest) {
+        return uploads.nextId().thenCompose(fence -> {
+            long date = manifest.written().dateMillis();
+            boolean versioned = buckets.known(name.bucket()).settings().versioning() == Versioning.ON;
+            Attempt attempt = new Attempt(
+                    version, fence, choice, manifest.sizeBytes(), date, Optional.empty(), versioned, manifest.notes());
+            return records.become(name, open, State.COMPLETING, Optional.of(attempt), timeout)
+                    .thenApply(mine -> {
+                        claimed = open.become(
+                                State.COMPLETING,
+                                Optional.of(attempt),
+                                parts.loop().time().millis());
+                        return PartUploadRecords.ballotsOf(attempt);
+                    });
+        });
+    }
+
+    /** Only a refusal proves that the commit will never happen. In any other case the next reader settles the record. */
+    private CompletableFuture<Void> reopen(PartUploadRecord open, Throwable failure) {
+        PartUploadRecord completing = claimed;
+        return completing == null || CompletionFailures.unwrap(failure) instanceof IndeterminateException
+                ? completedFuture(null)
+                : records.become(name, completing, State.OPEN, open.attempt(), timeout)
+                        .exceptionally(settledLater -> null);
+    }
+
+    /** The file is written, so the caller gets it even if the record cannot be changed now. */
+    private CompletableFuture<FileInfo> finish(FileInfo file) {
+        PartUploadRecord completing = Objects.requireNonNull(claimed);
+        Optional<Attempt> answered = completing.attempt().map(attempt -> attempt.answered(file));
+        return records.become(name, completing, State.DONE, answered, timeout)
+                .thenRun(() -> parts.deleteSoon(name))
+                .handle((done, settledLater) -> file);
+    }
+
+    private static String hashOf(SortedMap<Integer, String> tags) {
+        return Parts.shortHash(tags.toString());
+    }
+}

@@ -1,0 +1,178 @@
+package io.keplerfs.files.write;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.hash.Hashing;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartLayout;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo.State;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.files.lookup.Lister;
+import io.keplerfs.files.write.ChunkedPut.CommitGate;
+import io.keplerfs.spi.RegisterKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Stores, lists and deletes the parts of uploads. A part is an ordinary file in a reserved bucket, so repair and collection treat it
+ * like any other. It is never inline, and its metadata holds its tag. Thread-safe.
+ */
+public record Parts(
+        Loop loop,
+        RegisterReader reader,
+        PartUploadRecords records,
+        FileWriter writer,
+        FileJoiner joiner,
+        Lister lister) {
+    private static final String TAG = "tag";
+
+    public CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
+        RegisterKey part = name.part(number);
+        boolean hasOwnTag =
+                given.notesAtEnd().isPresent() || !given.notes().tag().isEmpty();
+        Supplier<String> sha256 = hasOwnTag ? () -> "" : source.startSha256();
+
+        return whileOpen(name, number, given.timeout(), record -> {
+            Function<Upload, CompletableFuture<Manifest>> store = upload -> upload.store(source)
+                    .thenCompose(
+                            manifest -> tagOf(given, sha256).thenCompose(tag -> tagged(record, number, manifest, tag)));
+            return writer.chunkedPut().run(part.bucket(), part.key(), plain(given), store, CommitGate.of(source));
+        });
+    }
+
+    public CompletableFuture<PartInfo> join(PartUploadName name, int number, Piece piece, PutOptions given) {
+        return whileOpen(name, number, given.timeout(), record -> join(name.part(number), record, piece, given));
+    }
+
+    private CompletableFuture<FileInfo> join(RegisterKey part, PartUploadRecord record, Piece piece, PutOptions given) {
+        return joiner.find(piece, given.timeout()).thenCompose(source -> {
+            Supplier<String> range = () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
+            Function<Join, CompletableFuture<Manifest>> copy = join -> join.copy(source)
+                    .thenCompose(manifest -> tagOf(given, range)
+                            .thenCompose(tag -> tagged(record, PartUploadName.numberOf(part), manifest, tag)));
+            return joiner.write(part.bucket(), part.key(), plain(given), copy, CommitGate.OPEN);
+        });
+    }
+
+    private CompletableFuture<String> tagOf(PutOptions given, Supplier<String> otherwise) {
+        return writer.chunkedPut()
+                .withLastNotesOnWorker(given)
+                .thenApply(noted -> noted.notes().tag().isEmpty()
+                        ? otherwise.get()
+                        : noted.notes().tag());
+    }
+
+    /** The options without anything that describes a file. */
+    static PutOptions plain(PutOptions given) {
+        return PutOptions.defaults().withDurability(given.durability()).withTimeout(given.timeout());
+    }
+
+    /** 32 hexadecimal digits of the SHA-256 of a text. */
+    static String shortHash(String text) {
+        return Hashing.sha256().hashString(text, UTF_8).toString().substring(0, 32);
+    }
+
+    /** Reads the record before and after the write. {@link PartSweep} deletes a part whose upload has ended in between. */
+    private CompletableFuture<PartInfo> whileOpen(
+            PartUploadName name,
+            int number,
+            Duration timeout,
+            Function<PartUploadRecord, CompletableFuture<FileInfo>> write) {
+        return requireOpen(name, timeout)
+                .thenCompose(record -> {
+                    int most = record.layout().map(PartLayout::parts).orElse(PartUpload.MAX_PARTS);
+                    return number < 1 || number > most
+                            ? failedFuture(new InvalidRequestException(
+                                    name + " has the parts 1 to " + most + ", not " + number))
+                            : records.touch(name, record, timeout).thenCompose(touched -> write.apply(record));
+                })
+                .thenCompose(file -> requireOpen(name, timeout)
+                        .thenApply(still -> new PartInfo(
+                                number,
+                                file.sizeBytes(),
+                                file.metadata().getOrDefault(TAG, ""),
+                                file.receipt(),
+                                file.modifiedAt())));
+    }
+
+    private CompletableFuture<PartUploadRecord> requireOpen(PartUploadName name, Duration timeout) {
+        return records.settled(name, timeout)
+                .thenCompose(found -> PartUploadRecords.require(name, found))
+                .thenCompose(record -> record.state() == State.OPEN
+                        ? completedFuture(record)
+                        : failedFuture(new NotFoundException(name + " is complete and takes no more parts")));
+    }
+
+    private static CompletableFuture<Manifest> tagged(PartUploadRecord record, int number, Manifest part, String tag) {
+        long expected = record.layout().map(layout -> layout.lengthOf(number)).orElse(part.sizeBytes());
+        return part.sizeBytes() == expected
+                ? completedFuture(part.withMetadata(Map.of(TAG, tag)))
+                : failedFuture(new InvalidRequestException(
+                        "part " + number + " needs " + expected + " bytes, but has " + part.sizeBytes()));
+    }
+
+    public CompletableFuture<List<PartInfo>> list(PartUploadName name, Duration timeout) {
+        List<PartInfo> found = new ArrayList<>();
+        return forEach(name, timeout, part -> completedFuture(found.add(info(part))))
+                .thenApply(done -> found);
+    }
+
+    static PartInfo info(StoredRange part) {
+        String tag = part.manifest().metadata().getOrDefault(TAG, "");
+        return new PartInfo(
+                PartUploadName.numberOf(part.register()),
+                part.end(),
+                tag,
+                Optional.empty(),
+                Instant.ofEpochMilli(part.manifest().written().dateMillis()));
+    }
+
+    /** Passes on one part after the other, by number. Only one page of their manifests is in memory. */
+    CompletableFuture<Void> forEach(
+            PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
+        return forEachAfter("", name, timeout, step);
+    }
+
+    private CompletableFuture<Void> forEachAfter(
+            String after, PartUploadName name, Duration timeout, Function<StoredRange, CompletableFuture<?>> step) {
+        String bucket = PartUploadName.PARTS + name.bucket();
+        Function<ListResult.Entry, StoredRange> part =
+                entry -> StoredRange.whole(BucketRecord.UNRECORDED.registerOf(bucket, entry.key()), entry.value());
+        return lister.inTurn(() -> reader.listRecords(bucket, name.id(), after, Lister.BATCH, timeout))
+                .thenCompose(
+                        page -> loop.forEach(page.entries(), part.andThen(step)).thenApply(done -> page.next()))
+                .thenCompose(Futures.ifPresent(last -> forEachAfter(last, name, timeout, step)));
+    }
+
+    /** Deletes the parts of an upload that has ended, in the background. {@link PartSweep} deletes what this leaves. */
+    public void deleteSoon(PartUploadName name) {
+        forEach(name, PutOptions.DEFAULT_TIMEOUT, part -> delete(part.register()));
+    }
+
+    CompletableFuture<Boolean> delete(RegisterKey part) {
+        return writer.delete(part.bucket(), part.key());
+    }
+}

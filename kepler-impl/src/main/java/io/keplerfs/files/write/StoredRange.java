@@ -1,0 +1,33 @@
+package io.keplerfs.files.write;
+
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A range of one stored version, from which a {@link Join} takes chunks.
+ *
+ * @param end first byte after the range
+ */
+record StoredRange(RegisterKey register, VersionId version, Manifest manifest, long offset, long end) {
+    static StoredRange whole(RegisterKey register, RegisterValue value) {
+        Manifest manifest = Manifest.of(value);
+        return new StoredRange(register, value.id(), manifest, 0, manifest.sizeBytes());
+    }
+
+    boolean isWhole() {
+        return offset == 0 && end == manifest.sizeBytes();
+    }
+
+    Pin pin() {
+        return new Pin(manifest.upload(), register.bucket(), register.key());
+    }
+
+    /** The bytes of a range of a small file. Fails if they are damaged. */
+    CompletableFuture<byte[]> bytesOf(Manifest.Inline inline) {
+        return inline.read(manifest.info(register, version, false), (int) offset, (int) (end - offset));
+    }
+}

@@ -1,0 +1,165 @@
+package io.keplerfs.gateway.http.call;
+
+import com.google.common.base.Throwables;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.access.AdminKey;
+import io.keplerfs.access.Authenticator;
+import io.keplerfs.access.Caller;
+import io.keplerfs.access.SignedLink;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.gateway.web.message.Problem;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Decides whether a request may be served, before its body is read. Thread-safe, and never blocks.
+ *
+ * <p>It asks three questions: does a foreign web page send it, who is calling, and has that caller the {@link Permission} of the
+ * route? The address of the caller proves nothing, because a proxy on this machine lends its address to anybody.
+ *
+ * <p>Before it refuses a stored key, it reads the keys again. So a new key or right works at once on every node.
+ */
+public final class Admission {
+    private static final String SIGNATURE = "signature";
+
+    private final Authenticator authenticator;
+    private final BrowserGuard browsers;
+
+    Admission(GatewayAccess access, BrowserGuard browsers) {
+        this.authenticator = access.authenticator();
+        this.browsers = browsers;
+    }
+
+    /** Checks a request against the keys in memory. */
+    @FunctionalInterface
+    private interface Check {
+        Optional<Problem> refusal();
+    }
+
+    /** Sets the caller of an exchange that has a route. Completes with the reason to refuse it, if any, and usually at once. */
+    public CompletableFuture<Optional<Problem>> check(Exchange exchange) {
+        try {
+            RequestTarget target = exchange.target;
+            Permission needed = exchange.permission().orElseThrow();
+            boolean isLink = needed == Permission.READ_OR_LINK
+                    && (target.query().text("by").isPresent()
+                            || target.query().text(SIGNATURE).isPresent());
+            return isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
+        } catch (RefusedRequestException refused) {
+            return CompletableFuture.completedFuture(Optional.of(refused.problem()));
+        }
+    }
+
+    private CompletableFuture<Optional<Problem>> checkKey(Exchange exchange, RequestTarget target, Permission needed)
+            throws RefusedRequestException {
+        Optional<ShownKey> shown = ShownKey.of(exchange.headers());
+        Check check = () -> {
+            exchange.caller = shown.flatMap(key -> authenticator.holder(key.id(), key.credentials()))
+                    .orElse(authenticator.withoutKey());
+            return exchange.caller.isStranger()
+                    ? Optional.of(unauthorized(exchange))
+                    : needed.right()
+                            .flatMap(right -> lacks(
+                                    exchange,
+                                    right,
+                                    target.bucket().isEmpty() ? Rights.EVERY_BUCKET : target.bucket()));
+        };
+        if (needed != Permission.PUBLIC) {
+            browsers.check(exchange.headers());
+        }
+        // Health probes never wait for other nodes. Neither do calls that an open gateway allows to anybody.
+        boolean keyMatters = authenticator.isOpen()
+                ? needed == Permission.OPERATE || needed == Permission.OPTIONAL_KEY
+                : needed != Permission.PUBLIC;
+        CompletableFuture<Optional<Problem>> refusal =
+                decide(keyMatters ? shown.map(ShownKey::id).orElse("") : "", check);
+        return needed == Permission.PUBLIC || needed == Permission.OPTIONAL_KEY
+                ? refusal.thenApply(ignored -> Optional.empty())
+                : refusal;
+    }
+
+    private CompletableFuture<Optional<Problem>> checkLink(Exchange exchange, RequestTarget target)
+            throws RefusedRequestException {
+        QueryParameters query = target.query();
+        SignedLink link = new SignedLink(
+                query.text("by").orElse(""),
+                target.bucket(),
+                target.key(),
+                query.value("version", Optional.empty(), text -> Optional.of(VersionId.parse(text))),
+                query.value("expires", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
+        // Only the name of a download needs no signature. Other parameters are ignored, as mail programs add some.
+        exchange.target = new RequestTarget(target.bucket(), target.key(), query.only(DownloadName.PARAMETER));
+        return decide(link.by(), () -> {
+            Optional<Caller> maker = authenticator
+                    .maker(link, query.text(SIGNATURE).orElse(""))
+                    .filter(caller -> caller.rights().allows(Right.READ, link.bucket()));
+            exchange.caller = maker.orElse(Caller.STRANGER);
+            exchange.link = maker.isPresent() ? link : null;
+            return maker.isPresent()
+                    ? Optional.empty()
+                    : Optional.of(Problem.forbidden(
+                            "this link is incomplete, has expired, was revoked or was changed. Ask for a new one"));
+        });
+    }
+
+    /** @param id id of the key on which the check depends */
+    private CompletableFuture<Optional<Problem>> decide(String id, Check check) {
+        return authenticator
+                .keys()
+                .decide(id, check::refusal, Optional::isEmpty)
+                .exceptionally(Admission::cannotCheck);
+    }
+
+    /** Checks a right for a file that the body of the request names. The audit log names that file. */
+    public void require(Exchange exchange, Right right, String bucket, String key) throws RefusedRequestException {
+        exchange.target = exchange.target.about(RequestTarget.bucket(bucket), RequestTarget.key(key));
+        Optional<Problem> refusal = lacks(exchange, right, bucket);
+        if (refusal.isPresent()) {
+            throw new RefusedRequestException(refusal.get());
+        }
+    }
+
+    /** Returns the refusal for a caller that lacks this right. It does not tell whether the bucket exists. */
+    private Optional<Problem> lacks(Exchange exchange, Right right, String bucket) {
+        Caller caller = exchange.caller;
+        if (caller.rights().allows(right, bucket)) {
+            return Optional.empty();
+        } else if (!caller.hasKey()) {
+            return Optional.of(unauthorized(exchange));
+        }
+        String where = bucket.equals(Rights.EVERY_BUCKET) ? " for every bucket (*)" : " for bucket '" + bucket + "'";
+        return Optional.of(Problem.forbidden("key " + caller.id() + " lacks the right '" + right.word() + "'"
+                        + (right == Right.OPERATE ? "" : where)
+                        + ". An operator can give it with 'kepler access change'")
+                .withField("right", right.word()));
+    }
+
+    private Problem unauthorized(Exchange exchange) {
+        Optional<Path> file = authenticator.adminKeyFile();
+        if (file.isEmpty()) {
+            return Problem.unauthorized(
+                    exchange.headers().contains(HttpHeaderNames.AUTHORIZATION)
+                            ? "the key is wrong, expired, disabled or removed. Send 'Authorization: Bearer kfs_<id>_<secret>'"
+                            : "this call needs a key. Send 'Authorization: Bearer kfs_<id>_<secret>'. An operator makes keys with 'kepler access new'");
+        }
+        String needs = "this call needs the operator's key, which is on the node's machine in ";
+        return exchange.isFromThisMachine()
+                ? Problem.unauthorized(needs + file.get())
+                        .withHeader(AdminKey.HEADER, file.get().toUri().toASCIIString())
+                : Problem.unauthorized(needs + "DATA_DIR/" + AdminKey.FILE);
+    }
+
+    private static Optional<Problem> cannotCheck(Throwable failure) {
+        if (!(Throwables.getRootCause(failure) instanceof UnavailableException unavailable)) {
+            throw new CompletionException(failure);
+        }
+        return Optional.of(Problem.unavailable(String.valueOf(unavailable.getMessage()), 1));
+    }
+}

@@ -1,0 +1,161 @@
+package io.keplerfs.gateway.http.call;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.access.Caller;
+import io.keplerfs.access.SignedLink;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.gateway.web.HttpConnection;
+import io.keplerfs.gateway.web.JoinBudget;
+import io.keplerfs.gateway.web.WebExchange;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.gateway.web.message.RequestValidator;
+import io.keplerfs.json.Codec;
+import io.keplerfs.json.FileJson;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One request to the HTTP API: what it asks for, and who asks. Thread-safe. */
+public final class Exchange extends WebExchange {
+    private final GatewayContext gateway;
+    private final Endpoint endpoint;
+    private final Consumer<Exchange> dispatch;
+
+    /** What the request asks for, once its route is known. */
+    public volatile RequestTarget target = RequestTarget.NONE;
+
+    /** {@link Admission} sets this and the next field. */
+    public volatile Caller caller = Caller.STRANGER;
+
+    /** The valid link that the request shows in place of a key. */
+    public volatile @Nullable SignedLink link;
+
+    /** The access key that the call has made or changed, for the audit log. */
+    public volatile @Nullable AccessKey changedKey;
+
+    /** The first files that a copy reads, for the audit log. */
+    public volatile List<String> sources = List.of();
+
+    /** Whether the caller may make this request. */
+    public volatile boolean admitted;
+
+    /** @param dispatch checks and serves the request */
+    public Exchange(
+            HttpConnection connection,
+            HttpRequest request,
+            GatewayContext gateway,
+            Endpoint endpoint,
+            Consumer<Exchange> dispatch) {
+        super(connection, request);
+        this.gateway = gateway;
+        this.endpoint = endpoint;
+        this.dispatch = dispatch;
+    }
+
+    public Endpoint endpoint() {
+        return endpoint;
+    }
+
+    /** Whether the request has a route, and that route asks for this permission. */
+    boolean needs(Permission permission) {
+        return permission().orElse(null) == permission;
+    }
+
+    /** Empty if the request has no route. */
+    Optional<Permission> permission() {
+        return endpoint.route(request().method().name()).map(Route::permission);
+    }
+
+    @Override
+    protected void serve() throws RefusedRequestException {
+        RequestValidator.checkExpectation(request());
+        dispatch.accept(this);
+    }
+
+    @Override
+    public boolean isRunning() {
+        return super.isRunning();
+    }
+
+    @Override
+    public HttpConnection connection() {
+        return super.connection();
+    }
+
+    /** Sends the result of a call as JSON. */
+    public <T> void answer(CompletableFuture<T> call, Codec<T> codec) {
+        then(call, result -> answer(json(HttpResponseStatus.OK, codec, result)));
+    }
+
+    public static <T> Reply json(HttpResponseStatus status, Codec<T> codec, T value) {
+        return Reply.text(status, "application/json", codec.write(value));
+    }
+
+    public Reply describe(HttpResponseStatus status, FileInfo file) {
+        return json(status, filesOf(file.bucket()).file(), file);
+    }
+
+    /** Writes the files of a bucket with the notes that the caller may see. */
+    public FileJson filesOf(String bucket) {
+        return new FileJson(new NoteRights(caller, bucket)::shown);
+    }
+
+    /** Runs a copy or a completion within the {@link JoinBudget}. */
+    public <T> CompletableFuture<T> join(Supplier<CompletableFuture<T>> join) {
+        return gateway.server.joins().run(caller.id(), HttpUtil.getContentLength(request(), 0), join);
+    }
+
+    @Override
+    protected String payer() {
+        if (!admitted || needs(Permission.PUBLIC)) {
+            return "";
+        }
+        // Those who got a link must not use up the share of its maker.
+        return link == null ? caller.id() : "links of " + caller.id();
+    }
+
+    @Override
+    protected void answerFailure(Throwable failure) {
+        refuse(gateway.exceptions.problem(toString(), failure));
+    }
+
+    @Override
+    protected void addHeaders(HttpHeaders response) {
+        response.set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
+        response.set("X-Content-Type-Options", "nosniff");
+        gateway.browsers.addHeaders(this, response);
+    }
+
+    @Override
+    protected void ended(int status) {
+        gateway.audit.record(this, status);
+        String method = request().method().name();
+        gateway.requests.add(new Kind(endpoint, endpoint.supports(method) ? method : "other", status), elapsedNanos());
+        if (status == ABORTED && payer().isEmpty()) {
+            headers().clear(); // a health check that still runs would keep them outside of the budget
+        }
+    }
+
+    /** What requests are counted by. */
+    public record Kind(Endpoint endpoint, String method, int status) {
+        String labels() {
+            return "route=\"" + endpoint.template() + "\",method=\"" + method + "\",status=\"" + outcome(status) + "\"";
+        }
+    }
+
+    /** Method and target for the log, without the signature of a link and without characters that could break a line. */
+    @Override
+    public String toString() {
+        return RequestText.printable(request().method().name()) + " "
+                + RequestText.printable(request().uri().replaceAll("signature=[^&]*", "signature=..."));
+    }
+}

@@ -1,0 +1,245 @@
+package io.keplerfs.gateway.http.call;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.gateway.web.message.Problem;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the options of puts, gets, deletes and listings from headers and query parameters.
+ *
+ * <p>A condition that the node cannot check is refused. Ignoring it could lose data.
+ */
+public final class OptionsParser {
+    public static final String VERSION_HEADER = "X-Kepler-Version-Id";
+    /** Marks the version id as new. Nodes that do not know this header treat the write as a retry, which is safe. */
+    static final String FIRST_ATTEMPT_HEADER = "X-Kepler-First-Attempt";
+
+    static final String FENCING_HEADER = "X-Kepler-Fencing-Token";
+    static final String TIMEOUT_HEADER = "X-Kepler-Timeout-Millis";
+
+    private static final String IF_PRESENT = "ifPresent";
+    private static final String IF_TAG = "ifTag";
+
+    /** One hour, so that no request waits forever. */
+    private static final int MAX_TIMEOUT_MILLIS = 3_600_000;
+
+    private static final Pattern MEDIA_TYPE = Pattern.compile("[ -~]{1,255}");
+    private static final List<CharSequence> DATES =
+            List.of(HttpHeaderNames.IF_UNMODIFIED_SINCE, HttpHeaderNames.IF_MODIFIED_SINCE);
+
+    private OptionsParser() {}
+
+    public static PutOptions put(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        query.allowOnly("durability", IF_PRESENT, IF_TAG, "ifNotTag");
+        refuseEncodings(headers);
+        refuseDates(headers);
+        PutOptions options = withCondition(PutOptions.defaults(), headers)
+                .withTimeout(timeout(headers))
+                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
+                .withMetadata(MetadataHeaders.read(headers));
+        options = withVersion(options, headers, options::withVersion, options::retryOf);
+        options = query.value(IF_PRESENT, false, OptionsParser::truth) ? options.withIfPresent() : options;
+        options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
+        options = query.text("ifNotTag").map(options::withIfNotTag).orElse(options);
+        options = contentType(headers).map(options::withContentType).orElse(options);
+        return fencingToken(headers).map(options::withFencingToken).orElse(options);
+    }
+
+    /** Options of a write whose body is JSON. The body has the content type of the file, and it may have the condition. */
+    public static PutOptions put(HttpHeaders headers, QueryParameters query, JsonObject body)
+            throws RefusedRequestException {
+        HttpHeaders all = headers.copy().remove(HttpHeaderNames.CONTENT_TYPE);
+        AccessJson.text(body, "contentType").ifPresent(type -> all.add(HttpHeaderNames.CONTENT_TYPE, type));
+        AccessJson.text(body, "ifNoneMatch").ifPresent(star -> all.add(HttpHeaderNames.IF_NONE_MATCH, star));
+        AccessJson.text(body, "ifMatch").ifPresent(etag -> all.add(HttpHeaderNames.IF_MATCH, EntityTag.quoted(etag)));
+        return put(all, query);
+    }
+
+    /** Options of a get, without its consistency. */
+    public static GetOptions get(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        GetOptions options = GetOptions.defaults().withTimeout(timeout(headers));
+        return query.value("verify", false, OptionsParser::verifySha256) ? options.withVerifySha256() : options;
+    }
+
+    public static DeleteOptions delete(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        query.allowOnly("durability", IF_PRESENT, IF_TAG);
+        refuseDates(headers);
+        if (headers.contains(HttpHeaderNames.IF_NONE_MATCH)) {
+            throw RefusedRequestException.invalid(
+                    "If-None-Match has no meaning on a delete. Use If-Match with one ETag, or leave it out");
+        }
+        DeleteOptions options = DeleteOptions.defaults()
+                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
+                .withTimeout(timeout(headers));
+        options = withVersion(options, headers, options::withVersion, options::retryOf);
+        options = ifMatch(headers).map(options::withIfMatch).orElse(options);
+        options = query.value(IF_PRESENT, false, OptionsParser::truth) ? options.withIfPresent() : options;
+        options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
+        return fencingToken(headers).map(options::withFencingToken).orElse(options);
+    }
+
+    /** Options of a listing, without its delimiter and consistency. */
+    public static ListOptions page(QueryParameters query) throws RefusedRequestException {
+        ListOptions options =
+                ListOptions.prefix(query.text("prefix").orElse("")).withPageSize(limit(query));
+        return query.text("after").map(options::withAfter).orElse(options);
+    }
+
+    public static int limit(QueryParameters query) throws RefusedRequestException {
+        int most = ListOptions.MAX_PAGE_SIZE;
+        return query.value("limit", most, text -> (int) RequestText.number(text, 1, most));
+    }
+
+    /** Version id of the loser of a conflict. */
+    public static VersionId loser(QueryParameters query) throws RefusedRequestException {
+        if (query.text("version").isEmpty()) {
+            throw RefusedRequestException.invalid(
+                    "the parameter version is missing. It is the version id of the loser in the list of conflicts");
+        }
+        return query.value("version", VersionId.NONE, VersionId::parse);
+    }
+
+    private static Duration timeout(HttpHeaders headers) throws RefusedRequestException {
+        return number(headers, TIMEOUT_HEADER, 1, MAX_TIMEOUT_MILLIS)
+                .map(Duration::ofMillis)
+                .orElse(PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    private static PutOptions withCondition(PutOptions options, HttpHeaders headers) throws RefusedRequestException {
+        Optional<String> ifMatch = ifMatch(headers);
+        List<String> ifNoneMatch = headers.getAll(HttpHeaderNames.IF_NONE_MATCH);
+        if (ifNoneMatch.isEmpty()) {
+            return ifMatch.map(options::withIfMatch).orElse(options);
+        } else if (ifMatch.isPresent()) {
+            throw RefusedRequestException.invalid(
+                    "If-Match and If-None-Match exclude each other on a put. Send one of them");
+        } else if (!ifNoneMatch.equals(List.of("*"))) {
+            throw RefusedRequestException.invalid("If-None-Match on a put can only be *, not " + shown(ifNoneMatch));
+        }
+        return options.withIfAbsent();
+    }
+
+    /** For a call that replaces what the caller has read before. */
+    public static String requiredIfMatch(HttpHeaders headers) throws RefusedRequestException {
+        return ifMatch(headers)
+                .orElseThrow(() -> RefusedRequestException.invalid(
+                        "this call needs If-Match with the ETag that a GET of the same path has returned"));
+    }
+
+    private static Optional<String> ifMatch(HttpHeaders headers) throws RefusedRequestException {
+        List<String> values = headers.getAll(HttpHeaderNames.IF_MATCH);
+        if (values.isEmpty()) {
+            return Optional.empty();
+        }
+        List<EntityTag> tags = values.size() == 1 ? EntityTag.parseList(values.get(0)) : List.of();
+        if (tags.size() != 1) {
+            throw RefusedRequestException.invalid(
+                    "If-Match on a write needs exactly one ETag in double quotes, not " + shown(values));
+        }
+        if (tags.get(0).weak()) {
+            throw new RefusedRequestException(Problem.preconditionFailed("If-Match is " + shown(values)
+                    + ". A weak ETag never matches. Send the ETag as the node returned it"));
+        }
+        return Optional.of(tags.get(0).value());
+    }
+
+    private static Optional<Long> fencingToken(HttpHeaders headers) throws RefusedRequestException {
+        return number(headers, FENCING_HEADER, 0, Long.MAX_VALUE);
+    }
+
+    private static <O> O withVersion(
+            O options, HttpHeaders headers, Function<VersionId, O> newWrite, Function<VersionId, O> retry)
+            throws RefusedRequestException {
+        boolean first =
+                single(headers, FIRST_ATTEMPT_HEADER, OptionsParser::truth).orElse(false);
+        Optional<O> version =
+                single(headers, VERSION_HEADER, text -> (first ? newWrite : retry).apply(VersionId.parse(text)));
+        if (first && version.isEmpty()) {
+            throw RefusedRequestException.invalid(FIRST_ATTEMPT_HEADER + " needs " + VERSION_HEADER + " beside it");
+        }
+        return version.orElse(options);
+    }
+
+    public static boolean truth(String text) {
+        if (!text.equals("true") && !text.equals("false")) {
+            throw new IllegalArgumentException("true or false is needed, not '" + text + "'");
+        }
+        return text.equals("true");
+    }
+
+    private static boolean verifySha256(String text) {
+        if (!text.equals("sha256")) {
+            throw new IllegalArgumentException(
+                    "only sha256 is allowed, not '" + text + "'. Leave verify out for the usual checks");
+        }
+        return true;
+    }
+
+    private static Optional<String> contentType(HttpHeaders headers) throws RefusedRequestException {
+        Optional<String> type = single(headers, HttpHeaderNames.CONTENT_TYPE.toString(), Function.identity());
+        if (type.isPresent() && !MEDIA_TYPE.matcher(type.get()).matches()) {
+            throw RefusedRequestException.invalid("Content-Type needs 1 to 255 printable ASCII characters, not '"
+                    + RequestText.printable(type.get()) + "'. Leave it out if the type is unknown");
+        }
+        return type;
+    }
+
+    private static void refuseEncodings(HttpHeaders headers) throws RefusedRequestException {
+        if (headers.contains(HttpHeaderNames.CONTENT_ENCODING)) {
+            throw new RefusedRequestException(new Problem(
+                    HttpResponseStatus.UNSUPPORTED_MEDIA_TYPE,
+                    "unsupported-encoding",
+                    "Unsupported encoding",
+                    "Content-Encoding " + shown(headers.getAll(HttpHeaderNames.CONTENT_ENCODING))
+                            + " is not stored with a file. Leave it out and name the format in Content-Type"));
+        }
+        if (headers.contains(HttpHeaderNames.CONTENT_RANGE)) {
+            throw RefusedRequestException.invalid(
+                    "Content-Range is not allowed on a put, which always writes the whole file");
+        }
+    }
+
+    private static void refuseDates(HttpHeaders headers) throws RefusedRequestException {
+        for (CharSequence name : DATES) {
+            if (headers.contains(name)) {
+                throw RefusedRequestException.invalid(
+                        name + " cannot guard a write, because two writes within one second share"
+                                + " a date. Use If-Match with the ETag");
+            }
+        }
+    }
+
+    private static Optional<Long> number(HttpHeaders headers, String name, long least, long most)
+            throws RefusedRequestException {
+        return single(headers, name, text -> RequestText.number(text, least, most));
+    }
+
+    private static <T> Optional<T> single(HttpHeaders headers, String name, Function<String, T> parser)
+            throws RefusedRequestException {
+        List<String> values = headers.getAll(name);
+        if (values.size() > 1) {
+            throw RefusedRequestException.invalid(name + " is given " + values.size() + " times. Give it once");
+        }
+        return values.isEmpty() ? Optional.empty() : Optional.of(RequestText.parse(name, values.get(0), parser));
+    }
+
+    private static String shown(List<String> values) {
+        return RequestText.printable(String.join(", ", values));
+    }
+}

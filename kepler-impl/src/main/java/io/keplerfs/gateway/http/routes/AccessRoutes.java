@@ -1,0 +1,134 @@
+package io.keplerfs.gateway.http.routes;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.KeplerException;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.gateway.http.call.Admission;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.GatewayAccess;
+import io.keplerfs.gateway.http.call.GatewayContext;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves {@code /v1/access-keys}, {@code /v1/links} and {@code /v1/session}. Thread-safe, and never blocks. */
+final class AccessRoutes {
+    private static final Duration DEFAULT_LINK_LIFETIME = Duration.ofHours(1);
+
+    private final ClusterAdmin admin;
+    private final GatewayAccess access;
+    private final Admission admission;
+
+    AccessRoutes(GatewayContext gateway) {
+        this.admin = ClusterAdmin.of(gateway.cluster);
+        this.access = gateway.options.access();
+        this.admission = gateway.admission;
+    }
+
+    void session(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        JsonObject json = new JsonObject();
+        json.addProperty("auth", access.authenticator().isOpen() ? "open" : "keys");
+        if (exchange.caller.hasKey()) {
+            json.addProperty("id", exchange.caller.id());
+            json.add("rights", AccessJson.of(exchange.caller.rights()));
+        }
+        exchange.answer(Reply.json(json));
+    }
+
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.answer(admin.accessKeys().listAsync(), AccessJson.KEYS);
+    }
+
+    /** Creates a key, or imports one if the body has its id and secret. */
+    void create(Exchange exchange, RequestTarget target, JsonObject body) {
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user", "id", "secret");
+        AccessKeyOptions options = AccessJson.options(body);
+        CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
+                ? admin.accessKeys()
+                        .importKeyAsync(AccessJson.required(body, "id"), AccessJson.required(body, "secret"), options)
+                        .thenApply(key -> audited(exchange, key))
+                : admin.accessKeys()
+                        .createAsync(options)
+                        .thenApply(made -> withSecret(audited(exchange, made.key()), made));
+        exchange.then(created, key -> exchange.answer(Reply.json(HttpResponseStatus.CREATED, key)));
+    }
+
+    /** Notes the key for the audit log, and returns its JSON. */
+    private static JsonObject audited(Exchange exchange, AccessKey key) {
+        exchange.target = exchange.target.about("", key.id());
+        exchange.changedKey = key;
+        return AccessJson.of(key);
+    }
+
+    private static JsonObject withSecret(JsonObject json, AccessKeys.Created created) {
+        json.addProperty("secret", created.secret());
+        json.addProperty("token", created.credentials().bearerToken());
+        return json;
+    }
+
+    void get(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.answer(admin.accessKeys().getAsync(target.key()), AccessJson.KEY);
+    }
+
+    void change(Exchange exchange, RequestTarget target, JsonObject body) {
+        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user");
+        exchange.then(
+                admin.accessKeys().changeAsync(target.key(), AccessJson.options(body)),
+                key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));
+    }
+
+    void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.then(
+                admin.accessKeys().removeAsync(target.key()),
+                done -> answerWhenInEffect(exchange, Reply.empty(HttpResponseStatus.NO_CONTENT)));
+    }
+
+    /** An operator who revokes a key and tries it on the same node must see it refused. */
+    private void answerWhenInEffect(Exchange exchange, Reply reply) {
+        exchange.then(access.authenticator().keys().refresh(), answered -> exchange.answer(reply));
+    }
+
+    void link(Exchange exchange, RequestTarget target, JsonObject body)
+            throws RefusedRequestException, KeplerException {
+        AccessJson.allowOnly(body, "bucket", "key", "version", "expiresInSeconds");
+        String bucket = AccessJson.required(body, "bucket");
+        String key = AccessJson.required(body, "key");
+        admission.require(exchange, Right.READ, bucket, key);
+        Duration lifetime = AccessJson.text(body, "expiresInSeconds")
+                .map(text -> Duration.ofSeconds(RequestText.number(text, 0, Long.MAX_VALUE)))
+                .orElse(DEFAULT_LINK_LIFETIME);
+        String path = access.authenticator()
+                .sign(
+                        exchange.caller,
+                        bucket,
+                        key,
+                        AccessJson.text(body, "version").map(VersionId::parse),
+                        lifetime);
+        JsonObject json = new JsonObject();
+        json.addProperty("url", origin(exchange.headers()) + path);
+        json.addProperty("path", path);
+        exchange.answer(Reply.json(HttpResponseStatus.CREATED, json));
+    }
+
+    /** The address that the caller has used. A caller that lies about it only spoils its own link. */
+    private String origin(HttpHeaders request) {
+        String scheme = request.contains("X-Forwarded-Proto", "https", true) ? "https" : access.scheme();
+        return scheme + "://" + request.get(HttpHeaderNames.HOST, access.advertisedHost());
+    }
+}

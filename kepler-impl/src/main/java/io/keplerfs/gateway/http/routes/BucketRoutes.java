@@ -1,0 +1,98 @@
+package io.keplerfs.gateway.http.routes;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.access.Caller;
+import io.keplerfs.admin.Right;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.gateway.http.call.EntityTag;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.NoteRights;
+import io.keplerfs.gateway.http.call.OptionsParser;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.json.FileJson;
+import io.keplerfs.json.NotesJson;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+
+/** Serves {@code /v1/buckets}: buckets and their settings. Thread-safe, and never blocks. */
+record BucketRoutes(KeplerCluster cluster) {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        Caller caller = exchange.caller;
+        exchange.then(cluster.bucketsAsync(), all -> {
+            List<BucketInfo> shown = all.stream()
+                    .filter(bucket -> caller.rights().allows(Right.READ, bucket.name()))
+                    .map(bucket -> NoteRights.shown(caller, bucket))
+                    .toList();
+            exchange.answer(Exchange.json(HttpResponseStatus.OK, FileJson.BUCKETS, shown));
+        });
+    }
+
+    void create(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        target.query().allowOnly();
+        BucketSettings settings = new NoteRights(exchange.caller, target.bucket()).settings(body);
+        exchange.then(cluster.createBucketAsync(target.bucket(), settings), bucket -> {
+            Reply reply = Exchange.json(
+                    HttpResponseStatus.CREATED, FileJson.BUCKET, NoteRights.shown(exchange.caller, bucket));
+            reply.headers().set(HttpHeaderNames.LOCATION, "/v1/files/" + bucket.name());
+            exchange.answer(reply);
+        });
+    }
+
+    void delete(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        // For a missing bucket, the deletion has the right words.
+        exchange.then(
+                cluster.bucketInfoAsync(target.bucket())
+                        .thenApply(BucketInfo::settings)
+                        .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
+                                ? completedFuture(BucketSettings.DEFAULTS)
+                                : failedFuture(failure)),
+                settings -> {
+                    new NoteRights(exchange.caller, target.bucket()).checkDeletion(settings);
+                    exchange.then(
+                            cluster.deleteBucketAsync(target.bucket()),
+                            done -> exchange.answer(Reply.empty(HttpResponseStatus.NO_CONTENT)));
+                });
+    }
+
+    void settings(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.then(cluster.bucketInfoAsync(target.bucket()), bucket -> answer(exchange, bucket));
+    }
+
+    void replaceSettings(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        target.query().allowOnly();
+        NoteRights rights = new NoteRights(exchange.caller, target.bucket());
+        rights.requireAll("changing settings");
+        BucketSettings settings = rights.settings(body);
+        String seen = OptionsParser.requiredIfMatch(exchange.headers());
+        exchange.then(cluster.bucketInfoAsync(target.bucket()), present -> {
+            if (!NotesJson.etag(present).equals(seen)) {
+                throw new PreconditionFailedException(
+                        "bucket " + present.name() + " has other settings by now, or was created anew");
+            }
+            exchange.then(cluster.replaceSettingsAsync(present, settings), bucket -> answer(exchange, bucket));
+        });
+    }
+
+    private static void answer(Exchange exchange, BucketInfo bucket) {
+        BucketInfo shown = NoteRights.shown(exchange.caller, bucket);
+        JsonObject json = FileJson.BUCKET.tree(shown);
+        json.add("settings", NotesJson.of(shown.settings())); // even the defaults, for a client to edit
+        Reply reply = Reply.json(json);
+        reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(NotesJson.etag(shown)));
+        exchange.answer(reply);
+    }
+}

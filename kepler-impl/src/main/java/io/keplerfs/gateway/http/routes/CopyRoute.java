@@ -1,0 +1,96 @@
+package io.keplerfs.gateway.http.routes;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.Right;
+import io.keplerfs.gateway.http.call.Admission;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.NoteRights;
+import io.keplerfs.gateway.http.call.OptionsParser;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.json.FileJson;
+import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Serves {@code POST /v1/copies}: a file or a part out of stored bytes. Thread-safe, and never blocks. */
+record CopyRoute(KeplerCluster cluster, Admission admission) {
+    /** Keeps a line of the audit log short. */
+    private static final int MOST_AUDITED = 10;
+
+    void serve(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        AccessJson.allowOnly(body, "from", "to", "contentType", "ifNoneMatch", "ifMatch", "notes");
+        PutOptions options = OptionsParser.put(exchange.headers(), target.query(), body);
+        List<Piece> pieces = new ArrayList<>();
+        for (JsonObject from : JsonBody.objects(body, "from")) {
+            Piece piece = piece(from);
+            admission.require(exchange, Right.READ, piece.bucket(), piece.key());
+            pieces.add(piece);
+        }
+        if (!(body.get("to") instanceof JsonObject to)) {
+            throw RefusedRequestException.invalid("the field to needs an object with bucket and key");
+        }
+        exchange.sources = pieces.stream()
+                .map(piece -> piece.bucket() + "/" + piece.key())
+                .distinct()
+                .limit(MOST_AUDITED)
+                .toList();
+        write(
+                exchange,
+                pieces,
+                to,
+                new NoteRights(exchange.caller, AccessJson.required(to, "bucket")).withNotes(options, body));
+    }
+
+    private static Piece piece(JsonObject from) throws RefusedRequestException {
+        AccessJson.allowOnly(from, "bucket", "key", "version", "offset", "length");
+        return new Piece(
+                AccessJson.required(from, "bucket"),
+                AccessJson.required(from, "key"),
+                AccessJson.text(from, "version").map(VersionId::parse),
+                JsonBody.number(from, "offset").orElse(0L),
+                JsonBody.number(from, "length").orElse(Piece.TO_END));
+    }
+
+    private void write(Exchange exchange, List<Piece> pieces, JsonObject to, PutOptions options)
+            throws RefusedRequestException {
+        AccessJson.allowOnly(to, "bucket", "key", "upload", "part");
+        Bucket bucket = cluster.bucket(AccessJson.required(to, "bucket"));
+        String key = AccessJson.required(to, "key");
+        admission.require(exchange, Right.WRITE, bucket.name(), key);
+        if (!to.has("upload") && !to.has("part")) {
+            exchange.then(
+                    exchange.join(() -> bucket.joinAsync(key, pieces, options)),
+                    file -> exchange.answer(FileUpload.reply(exchange, shown(exchange, file, options), options)));
+        } else if (pieces.size() == 1) {
+            new NoteRights(exchange.caller, bucket.name()).checkPart(options.notes());
+            PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
+            int number = PartRoutes.number(AccessJson.required(to, "part"));
+            exchange.answer(exchange.join(() -> upload.joinAsync(number, pieces.get(0), options)), FileJson.PART);
+        } else {
+            throw RefusedRequestException.invalid("a part is made of one piece, not " + pieces.size());
+        }
+    }
+
+    /** A retry describes the stored version, and a caller can claim any version as its own. So that needs the right to read. */
+    private static FileInfo shown(Exchange exchange, FileInfo file, PutOptions options) {
+        return !options.isRetry() || exchange.caller.rights().allows(Right.READ, file.bucket())
+                ? file
+                : new FileInfo(
+                        file.bucket(),
+                        file.key(),
+                        0,
+                        file.version(),
+                        options.contentType(),
+                        options.metadata(),
+                        file.modifiedAt(),
+                        file.receipt());
+    }
+}

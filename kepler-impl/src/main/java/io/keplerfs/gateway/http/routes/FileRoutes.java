@@ -1,0 +1,70 @@
+package io.keplerfs.gateway.http.routes;
+
+import io.keplerfs.Consistency;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.OptionsParser;
+import io.keplerfs.gateway.http.call.QueryParameters;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.json.FileJson;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Optional;
+
+/** Lists and deletes files and their conflicts, and serves the changes of a bucket. Thread-safe, and never blocks. */
+record FileRoutes(KeplerCluster cluster, VersionRoutes versions) {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        query.allowOnly("prefix", "delimiter", "after", "limit", "consistency");
+        ListOptions options = OptionsParser.page(query)
+                .withConsistency(query.value("consistency", Consistency.QUORUM, Consistency::parse));
+        options = query.text("delimiter").map(options::withDelimiter).orElse(options);
+        exchange.answer(
+                cluster.bucket(target.bucket()).listPageAsync(options),
+                exchange.filesOf(target.bucket()).files());
+    }
+
+    void delete(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        Optional<VersionId> version = VersionRoutes.version(target.query());
+        if (version.isPresent()) {
+            versions.delete(exchange, target, version.get());
+            return;
+        }
+        exchange.then(
+                cluster.bucket(target.bucket())
+                        .deleteAsync(target.key(), OptionsParser.delete(exchange.headers(), target.query())),
+                existed -> deleted(exchange, existed));
+    }
+
+    void changes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("cursor");
+        exchange.answer(
+                cluster.bucket(target.bucket()).changePageAsync(target.query().text("cursor")), FileJson.CHANGES);
+    }
+
+    void conflicts(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("prefix", "after", "limit");
+        ListOptions options = OptionsParser.page(target.query());
+        exchange.answer(
+                cluster.bucket(target.bucket()).conflicts().listPageAsync(options),
+                exchange.filesOf(target.bucket()).conflicts());
+    }
+
+    void dropConflict(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("version");
+        exchange.then(
+                cluster.bucket(target.bucket())
+                        .conflicts()
+                        .dropAsync(target.key(), OptionsParser.loser(target.query())),
+                existed -> deleted(exchange, existed));
+    }
+
+    private static void deleted(Exchange exchange, boolean existed) {
+        Reply reply = Reply.empty(HttpResponseStatus.NO_CONTENT);
+        reply.headers().set("X-Kepler-Deleted", Boolean.toString(existed));
+        exchange.answer(reply);
+    }
+}

@@ -1,0 +1,52 @@
+package io.keplerfs.gateway.http.routes;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.gateway.http.call.EntityTag;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.GatewayContext;
+import io.keplerfs.gateway.http.call.OptionsParser;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.WebExchange;
+import io.keplerfs.gateway.web.message.BodyPipe;
+import io.keplerfs.gateway.web.message.BodyReceiver;
+import io.keplerfs.gateway.web.message.CollectedBody;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+
+/** Serves PUT of a file. Small files go straight to the cluster, all others through a {@link BodyPipe}. */
+final class FileUpload {
+    private final GatewayContext gateway;
+
+    FileUpload(GatewayContext gateway) {
+        this.gateway = gateway;
+    }
+
+    BodyReceiver begin(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        PutOptions options =
+                OptionsParser.put(exchange.headers(), target.query().without(NotesAfterContent.PARAMETER));
+        Bucket bucket = gateway.cluster.bucket(target.bucket());
+        WebExchange.Step<FileInfo> answer = written -> exchange.answer(reply(exchange, written, options));
+        long length = exchange.bodyLength();
+        if (length >= 0
+                && length <= gateway.server.limits().smallBytes()
+                && !NotesAfterContent.isAskedFor(target.query())) {
+            return new CollectedBody(
+                    (int) length, content -> exchange.then(bucket.putAsync(target.key(), content, options), answer));
+        }
+        BodyPipe pipe = exchange.newPipe();
+        return NotesAfterContent.ifAskedFor(
+                exchange, pipe, options, all -> exchange.then(bucket.putAsync(target.key(), pipe, all), answer));
+    }
+
+    /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
+    static Reply reply(Exchange exchange, FileInfo written, PutOptions options) {
+        HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
+        Reply reply = exchange.describe(status, written);
+        reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));
+        return reply;
+    }
+}

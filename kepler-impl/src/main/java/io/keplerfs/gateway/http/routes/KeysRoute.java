@@ -1,0 +1,76 @@
+package io.keplerfs.gateway.http.routes;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.GatewayContext;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.WebExchange;
+import io.keplerfs.gateway.web.message.Problem;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.json.ClusterJson;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints. */
+record KeysRoute(GatewayContext gateway) {
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        onWorker(exchange, () -> answer(exchange, Optional.empty()));
+    }
+
+    void use(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        onWorker(exchange, () -> {
+            keys().use(target.key());
+            answer(exchange, Optional.empty());
+        });
+    }
+
+    void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        onWorker(exchange, () -> {
+            keys().remove(target.key());
+            answer(exchange, Optional.empty());
+        });
+    }
+
+    void add(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        String secret = AccessJson.required(body, "secret");
+        onWorker(exchange, () -> {
+            ClusterKeys.Key added = add(secret);
+            exchange.target = target.about("", added.fingerprint());
+            answer(exchange, Optional.of(added));
+        });
+    }
+
+    private ClusterKeys.Key add(String secret) throws IOException, RefusedRequestException {
+        try {
+            return keys().add(secret);
+        } catch (IllegalStateException startedWithout) {
+            throw new PreconditionFailedException(String.valueOf(startedWithout.getMessage()));
+        }
+    }
+
+    /** Each call waits for the disk, so a worker does it. */
+    private void onWorker(Exchange exchange, WebExchange.Attempt call) throws RefusedRequestException {
+        gateway.server.workers().run(() -> exchange.attempt(call));
+    }
+
+    private ClusterKeys keys() throws RefusedRequestException {
+        return gateway.options
+                .keys()
+                .orElseThrow(() -> new RefusedRequestException(Problem.notSupported(
+                        HttpResponseStatus.NOT_IMPLEMENTED, "this gateway was started without cluster keys")));
+    }
+
+    /** Answers every call with the list of all keys. */
+    private void answer(Exchange exchange, Optional<ClusterKeys.Key> added)
+            throws IOException, RefusedRequestException {
+        ClusterJson.Keys all = new ClusterJson.Keys(keys().list(), added.map(ClusterKeys.Key::fingerprint));
+        exchange.answer(Exchange.json(HttpResponseStatus.OK, ClusterJson.KEYS, all));
+    }
+}

@@ -1,0 +1,79 @@
+package io.keplerfs.gateway.http.routes;
+
+import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.admin.RepairReport;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.QueryParameters;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.json.ClusterJson;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.RepairJob;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Serves {@code /v1/repair}, where operators watch and control repair jobs. Thread-safe, and never blocks. */
+final class RepairRoutes {
+    private static final String NODE = "node";
+    private static final String RATE = "bytesPerSecond";
+
+    private final ClusterRepair repair;
+    private final ViewRoutes views;
+
+    RepairRoutes(ClusterRepair repair, ViewRoutes views) {
+        this.repair = repair;
+        this.views = views;
+    }
+
+    /** A command to one job on some nodes. */
+    @FunctionalInterface
+    interface Command {
+        CompletableFuture<RepairReport> send(RepairJob job, List<NodeId> nodes);
+    }
+
+    void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.answer(repair.statusAsync(), ClusterJson.REPAIR);
+    }
+
+    void start(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        command(exchange, target, repair::startAsync);
+    }
+
+    void pause(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        command(exchange, target, repair::pauseAsync);
+    }
+
+    void resume(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        command(exchange, target, repair::resumeAsync);
+    }
+
+    private void command(Exchange exchange, RequestTarget target, Command command) throws RefusedRequestException {
+        target.query().allowOnly(NODE);
+        RepairJob job = RequestText.parse("repair job", target.key(), RepairJob::parse);
+        send(exchange, target.query(), nodes -> command.send(job, nodes));
+    }
+
+    void throttle(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        query.allowOnly(NODE, RATE);
+        if (query.text(RATE).isEmpty()) {
+            throw RefusedRequestException.invalid(
+                    "the parameter bytesPerSecond is missing, for example POST /v1/repair/throttle?bytesPerSecond=50000000");
+        }
+        long rate = query.value(RATE, 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE));
+        send(exchange, query, nodes -> repair.throttleAsync(rate, nodes));
+    }
+
+    /** Sends a command to the nodes of the parameter {@code node}, or to all nodes without it. */
+    private void send(
+            Exchange exchange, QueryParameters query, Function<List<NodeId>, CompletableFuture<RepairReport>> command) {
+        Optional<String> name = query.text(NODE);
+        CompletableFuture<List<NodeId>> nodes =
+                name.isEmpty() ? CompletableFuture.completedFuture(List.of()) : views.nodes(name.get());
+        exchange.answer(nodes.thenCompose(command), ClusterJson.REPAIR);
+    }
+}

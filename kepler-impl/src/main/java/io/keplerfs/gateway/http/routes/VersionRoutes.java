@@ -1,0 +1,141 @@
+package io.keplerfs.gateway.http.routes;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Versions;
+import io.keplerfs.admin.Right;
+import io.keplerfs.gateway.http.call.Admission;
+import io.keplerfs.gateway.http.call.EntityTag;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.NoteRights;
+import io.keplerfs.gateway.http.call.OptionsParser;
+import io.keplerfs.gateway.http.call.QueryParameters;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.json.Codec;
+import io.keplerfs.json.NotesJson;
+import io.keplerfs.values.VersionId;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Map;
+import java.util.Optional;
+
+/** Lists and removes versions, and serves their notes. Thread-safe, and never blocks. */
+record VersionRoutes(KeplerCluster cluster, Admission admission) {
+    private static final String OVERRIDE_HOLD = "overrideHold";
+
+    /** The version that the request names. */
+    static Optional<VersionId> version(QueryParameters query) throws RefusedRequestException {
+        return id(query, "version");
+    }
+
+    private static Optional<VersionId> id(QueryParameters query, String name) throws RefusedRequestException {
+        return query.value(name, Optional.empty(), text -> Optional.of(VersionId.parse(text)));
+    }
+
+    void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        ListOptions page = OptionsParser.page(query);
+        query.allowOnly("prefix", "delimiter", "after", "afterVersion", "limit");
+        ListOptions options = query.text("delimiter").map(page::withDelimiter).orElse(page);
+        exchange.answer(
+                versions(target).listPageAsync(options, id(query, "afterVersion")),
+                exchange.filesOf(target.bucket()).versions());
+    }
+
+    void delete(Exchange exchange, RequestTarget target, VersionId version) throws RefusedRequestException {
+        DeleteOptions options = OptionsParser.delete(
+                exchange.headers(), target.query().without("version").without(OVERRIDE_HOLD));
+        exchange.then(
+                versions(target)
+                        .deleteAsync(
+                                target.key(),
+                                version,
+                                overridesHold(exchange) ? options.withHoldOverridden() : options),
+                removed -> {
+                    Reply reply = reply(exchange, removed.map(gone -> shownToWriter(exchange, gone)));
+                    reply.headers().set("X-Kepler-Deleted", Boolean.toString(removed.isPresent()));
+                    exchange.answer(reply);
+                });
+    }
+
+    /** A key without the right to read learns nothing of the content. */
+    private static FileVersion shownToWriter(Exchange exchange, FileVersion version) {
+        FileInfo file = version.file();
+        if (exchange.caller.rights().allows(Right.READ, file.bucket())) {
+            return version;
+        }
+        FileInfo bare = new FileInfo(
+                file.bucket(),
+                file.key(),
+                0,
+                file.version(),
+                FileInfo.DEFAULT_CONTENT_TYPE,
+                Map.of(),
+                file.modifiedAt(),
+                Optional.empty(),
+                Notes.NONE,
+                file.versioned());
+        return new FileVersion(bare, version.marker(), version.newest());
+    }
+
+    void notes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("version");
+        exchange.then(versions(target).findAsync(target.key(), version(target.query())), found -> {
+            Reply reply = reply(exchange, found);
+            exchange.answer(found.map(version -> withEtag(exchange, reply, version.file()))
+                    .orElse(reply));
+        });
+    }
+
+    void replaceNotes(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        admission.require(exchange, Right.READ, target.bucket(), target.key());
+        target.query().allowOnly("version", OVERRIDE_HOLD);
+        boolean overridesHold = overridesHold(exchange);
+        NoteRights rights = new NoteRights(exchange.caller, target.bucket());
+        Notes notes = rights.notes(body);
+        String seen = OptionsParser.requiredIfMatch(exchange.headers());
+        exchange.then(versions(target).findAsync(target.key(), version(target.query())), found -> {
+            FileInfo present = found.map(FileVersion::file)
+                    .filter(file -> NotesJson.etag(NoteRights.shown(exchange.caller, file))
+                            .equals(seen))
+                    .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
+                            + target.key() + " has other notes by now, or is gone"));
+            rights.checkChange(present.notes(), notes);
+            exchange.then(
+                    versions(target).replaceNotesAsync(present, notes, overridesHold),
+                    file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
+        });
+    }
+
+    private static boolean overridesHold(Exchange exchange) throws RefusedRequestException {
+        boolean overrides = exchange.target.query().value(OVERRIDE_HOLD, false, OptionsParser::truth);
+        if (overrides) {
+            new NoteRights(exchange.caller, exchange.target.bucket()).requireAll("overriding a hold");
+        }
+        return overrides;
+    }
+
+    private static Reply reply(Exchange exchange, Optional<FileVersion> version) {
+        Codec<FileVersion> codec = exchange.filesOf(exchange.target.bucket()).version();
+        return version.map(found -> Exchange.json(HttpResponseStatus.OK, codec, found))
+                .orElseGet(() -> Reply.empty(HttpResponseStatus.NO_CONTENT));
+    }
+
+    private static Reply withEtag(Exchange exchange, Reply reply, FileInfo file) {
+        reply.headers()
+                .set(HttpHeaderNames.ETAG, EntityTag.quoted(NotesJson.etag(NoteRights.shown(exchange.caller, file))));
+        return reply;
+    }
+
+    private Versions versions(RequestTarget target) {
+        return cluster.bucket(target.bucket()).versions();
+    }
+}

@@ -1,0 +1,113 @@
+package io.keplerfs.gateway.http.routes;
+
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.QueryParameters;
+import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.json.ClusterJson;
+import io.keplerfs.values.NodeId;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Serves {@code /v1/cluster/view} and the calls that drain and evict members. Thread-safe, and never blocks. */
+final class ViewRoutes {
+    private final ClusterViews views;
+
+    ViewRoutes(ClusterViews views) {
+        this.views = views;
+    }
+
+    void status(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        exchange.answer(views.statusAsync(), ClusterJson.VIEW);
+    }
+
+    void drain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        change(exchange, node(target.key()), views::drainAsync);
+    }
+
+    void cancelDrain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        change(exchange, node(target.key()), views::cancelDrainAsync);
+    }
+
+    void evict(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        change(exchange, node(target.key()), views::evictAsync);
+    }
+
+    /** Forces a view. The caller must confirm that this can lose data. */
+    void force(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        query.allowOnly("survivors", "accept-data-loss");
+
+        if (!query.text("accept-data-loss").filter("true"::equals).isPresent()) {
+            throw RefusedRequestException.invalid(
+                    "a forced view loses the data that only the lost nodes had. Read docs/operating/recovery.md first, "
+                            + "then add accept-data-loss=true");
+        }
+        change(exchange, nodes(query.text("survivors").orElse("")), views::forceAsync);
+    }
+
+    /** Finds members by their labels or ids, separated by commas. Fails with NotFoundException. */
+    CompletableFuture<List<NodeId>> nodes(String commaSeparated) {
+        List<String> names = Arrays.stream(commaSeparated.split(",", -1))
+                .map(String::trim)
+                .filter(name -> !name.isEmpty())
+                .toList();
+        return views.statusAsync().thenCompose(status -> find(status, names));
+    }
+
+    private <T> void change(
+            Exchange exchange, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
+        exchange.answer(nodes.thenCompose(change).thenCompose(done -> views.statusAsync()), ClusterJson.VIEW);
+    }
+
+    private CompletableFuture<NodeId> node(String name) {
+        return views.statusAsync()
+                .thenCompose(status -> find(status, List.of(name)))
+                .thenApply(nodes -> nodes.get(0));
+    }
+
+    /** Finds members by label or id, and former members by id. */
+    private static CompletableFuture<List<NodeId>> find(ViewStatus status, List<String> names) {
+        if (names.isEmpty()) {
+            return CompletableFuture.failedFuture(new InvalidRequestException("no node is named"));
+        }
+        try {
+            List<NodeId> nodes = new ArrayList<>();
+            for (String name : names) {
+                nodes.add(find(status, name));
+            }
+            return CompletableFuture.completedFuture(nodes);
+        } catch (NotFoundException unknown) {
+            return CompletableFuture.failedFuture(unknown);
+        }
+    }
+
+    private static NodeId find(ViewStatus status, String name) throws NotFoundException {
+        List<NodeId> found = status.members().stream()
+                .filter(member ->
+                        member.label().equals(name) || member.id().toString().equals(name))
+                .map(ViewStatus.Member::id)
+                .toList();
+        if (found.size() == 1) {
+            return found.get(0);
+        }
+        return status.departed().stream()
+                .filter(id -> id.toString().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new NotFoundException("'" + RequestText.printable(name)
+                        + "' is the label or id of " + found.size() + " members of view " + status.epoch()
+                        + ". GET /v1/cluster/view lists all members"));
+    }
+}

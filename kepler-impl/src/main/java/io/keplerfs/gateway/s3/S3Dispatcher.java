@@ -1,0 +1,83 @@
+package io.keplerfs.gateway.s3;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.gateway.s3.browser.Cors;
+import io.keplerfs.gateway.s3.browser.CorsRules;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.S3Context;
+import io.keplerfs.gateway.s3.call.S3Exchange;
+import io.keplerfs.gateway.s3.permission.Permissions;
+import io.keplerfs.gateway.s3.protocol.Operation;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.signature.Requester;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Takes one request through the checks, in the order in which S3 reports errors, and then to its handler. Runs on the event loop.
+ *
+ * <ol>
+ *   <li>Is it an operation of S3?
+ *   <li>Who has signed it?
+ *   <li>Does the bucket exist? Strangers may learn that too.
+ *   <li>May the caller do it? Where that depends on the object, the handler asks.
+ * </ol>
+ *
+ * <p>The handler checks the rest. Only when it asks for the body does the client get {@code 100 Continue}.
+ */
+record S3Dispatcher(S3Context context, S3Exchange exchange) {
+    void begin() {
+        S3Request request = exchange.parse();
+        if (!request.hasHeader(CorsRules.ORIGIN) || request.bucket().isEmpty()) {
+            route(request);
+            return;
+        }
+        // A page can read why its signature was refused only if that answer has the CORS headers of the bucket.
+        CompletableFuture<BucketInfo> lookup = findBucket(request, Requester.ANONYMOUS);
+        exchange.then(lookup.handle((bucket, missing) -> Optional.ofNullable(bucket)), found -> {
+            found.ifPresent(bucket -> exchange.allowOrigin(Cors.headers(request, bucket)));
+            route(request);
+        });
+    }
+
+    private void route(S3Request request) {
+        Operation operation = exchange.route(request);
+        exchange.then(authenticate(request, operation), requester -> {
+            exchange.attribute(request, requester);
+            authorize(request, operation, requester);
+        });
+    }
+
+    private CompletableFuture<Requester> authenticate(S3Request request, Operation operation) {
+        return operation == Operation.PREFLIGHT || operation == Operation.WEBSITE
+                ? completedFuture(Requester.ANONYMOUS)
+                : context.authentication.check(request);
+    }
+
+    private void authorize(S3Request request, Operation operation, Requester requester) {
+        if (operation == Operation.LIST_BUCKETS || operation == Operation.CREATE_BUCKET) {
+            Permissions.checkWithoutBucket(request, operation, requester);
+            admit(new Call(context, exchange, request, operation, requester, null));
+            return;
+        }
+        exchange.then(findBucket(request, requester), bucket -> {
+            exchange.allowOrigin(Cors.headers(request, bucket));
+            Call call = new Call(context, exchange, request, operation, requester, bucket);
+            call.permissions().check();
+            admit(call);
+        });
+    }
+
+    private CompletableFuture<BucketInfo> findBucket(S3Request request, Requester requester) {
+        return requester.isAnonymous()
+                ? context.findBucketForStranger(request.bucket())
+                : context.findBucket(request.bucket());
+    }
+
+    private void admit(Call call) {
+        S3Request.checkKey(call.request().key());
+        exchange.admit(call.operation().body(), () -> Handlers.serve(call));
+    }
+}

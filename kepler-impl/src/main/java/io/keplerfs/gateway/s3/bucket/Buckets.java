@@ -1,0 +1,166 @@
+package io.keplerfs.gateway.s3.bucket;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.admin.User;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.gateway.s3.call.BucketChanges;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.encryption.BucketEncryption;
+import io.keplerfs.gateway.s3.permission.AccessNotes;
+import io.keplerfs.gateway.s3.permission.Permissions;
+import io.keplerfs.gateway.s3.protocol.BucketDocument;
+import io.keplerfs.gateway.s3.protocol.Replies;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.protocol.Xml;
+import io.keplerfs.gateway.web.message.Reply;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+
+/** Creates, describes, lists and deletes buckets. */
+public final class Buckets {
+    /** The note with the location that the bucket was created with. Clients want to read back what they have sent. */
+    private static final String LOCATION = "s3.location";
+
+    private static final int MAX_PAGE_SIZE = 10_000;
+
+    private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+    private static final Pattern NO_HOST_NAME = Pattern.compile("\\.\\.|\\.-|-\\.|^\\d+\\.\\d+\\.\\d+\\.\\d+$");
+    private static final Pattern REGION = Pattern.compile("[!-~]{0,128}");
+
+    private Buckets() {}
+
+    /** Creating one's own bucket again succeeds if that would change nothing about who may use it. */
+    public static void create(Call call) {
+        S3Request request = call.request();
+        checkName(request.bucket());
+        BucketSettings wanted = AccessNotes.ofNewBucket(
+                withLock(request), request, call.requester(), call.context().users());
+        call.body()
+                .bytes(document -> call.then(
+                        call.context().cluster.createBucketAsync(request.bucket(), located(wanted, document)),
+                        bucket -> {
+                            if (!AccessNotes.isSame(bucket, wanted)
+                                    || (wanted.holds() && !bucket.settings().holds())) {
+                                throw S3Error.BUCKET_ALREADY_EXISTS.because(
+                                        "the bucket exists already, with another owner or other settings");
+                            }
+                            Reply reply = Replies.ok();
+                            reply.headers().set("Location", "/" + bucket.name());
+                            call.answer(reply);
+                        }));
+    }
+
+    private static void checkName(String name) {
+        if (!NAME.matcher(name).matches() || NO_HOST_NAME.matcher(name).find()) {
+            throw S3Error.INVALID_BUCKET_NAME.because(
+                    "the name of a bucket has 3 to 63 of a-z, 0-9, dots and hyphens. Each part between "
+                            + "dots begins and ends with a letter or digit, and the name is no IP address");
+        }
+    }
+
+    private static BucketSettings withLock(S3Request request) {
+        return request.header("x-amz-bucket-object-lock-enabled")
+                        .filter("true"::equalsIgnoreCase)
+                        .isPresent()
+                ? BucketSettings.DEFAULTS
+                        .withVersioning(BucketSettings.Versioning.ON)
+                        .withHolds()
+                : BucketSettings.DEFAULTS;
+    }
+
+    /** Any location is taken, because clients send the region that they were set up with. */
+    private static BucketSettings located(BucketSettings settings, byte[] document) {
+        String location = document.length == 0
+                ? ""
+                : Xml.parse(document).text("LocationConstraint").orElse("").strip();
+        if (!REGION.matcher(location).matches()) {
+            throw S3Error.INVALID_ARGUMENT.because("LocationConstraint must be the name of a region");
+        }
+        return location.isEmpty() ? settings : settings.withNote(LOCATION, location);
+    }
+
+    /** S3 names the region us-east-1 by an empty text. */
+    public static void location(Call call) {
+        String region = regionOf(call.bucketInfo(), call);
+        call.answer(Xml.leaf("LocationConstraint", region.equals("us-east-1") ? "" : region));
+    }
+
+    public static void head(Call call) {
+        Reply reply = Replies.ok();
+        reply.headers().set("x-amz-bucket-region", regionOf(call.bucketInfo(), call));
+        call.answer(reply);
+    }
+
+    private static String regionOf(BucketInfo bucket, Call call) {
+        return bucket.settings()
+                .notes()
+                .getOrDefault(LOCATION, call.context().options.region());
+    }
+
+    /** Serves PutBucketEncryption. A key that this node lacks is refused now, and not with each put. */
+    public static void putEncryption(Call call) {
+        BucketChanges.put(call, BucketDocument.ENCRYPTION, document -> {
+            BucketEncryption.parse(document).key(call.context().encryptionKeys);
+            return document;
+        });
+    }
+
+    public static void delete(Call call) {
+        CompletableFuture<Void> deleted = call.context()
+                .cluster
+                .deleteBucketAsync(call.request().bucket())
+                .exceptionallyCompose(failure -> failedFuture(
+                        CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
+                                ? S3Error.BUCKET_NOT_EMPTY.because(
+                                        "the bucket has objects, older versions or delete markers")
+                                : failure));
+        call.then(deleted, done -> call.answer(Replies.noContent()));
+    }
+
+    public static void list(Call call) {
+        S3Request request = call.request();
+        int pageSize = Math.max(1, request.count("max-buckets", MAX_PAGE_SIZE));
+        call.then(call.context().cluster.bucketsAsync(), all -> {
+            List<BucketInfo> wanted =
+                    all.stream().filter(bucket -> isWanted(bucket, call)).toList();
+            List<Xml> page = wanted.stream()
+                    .limit(pageSize)
+                    .map(bucket -> describe(bucket, call))
+                    .toList();
+            User user = call.requester().user().orElseThrow();
+            call.answer(Xml.of("ListAllMyBucketsResult")
+                    .with(Xml.of("Owner").with("ID", user.id()).with("DisplayName", user.displayName()))
+                    .with(Xml.of("Buckets", page))
+                    .with(
+                            "ContinuationToken",
+                            wanted.size() > pageSize ? wanted.get(pageSize - 1).name() : null)
+                    .with("Prefix", request.parameter("prefix").orElse(null)));
+        });
+    }
+
+    private static boolean isWanted(BucketInfo bucket, Call call) {
+        S3Request request = call.request();
+        return Permissions.isListed(bucket, call.requester())
+                && bucket.name().startsWith(request.parameter("prefix").orElse(""))
+                && bucket.name()
+                                .compareTo(
+                                        request.parameter("continuation-token").orElse(""))
+                        > 0
+                && request.parameter("bucket-region")
+                        .map(regionOf(bucket, call)::equals)
+                        .orElse(true);
+    }
+
+    private static Xml describe(BucketInfo bucket, Call call) {
+        return Xml.of("Bucket")
+                .with("Name", bucket.name())
+                .with("CreationDate", bucket.createdAt())
+                .with("BucketRegion", regionOf(bucket, call));
+    }
+}

@@ -1,0 +1,76 @@
+package io.keplerfs.gateway.s3.bucket;
+
+import com.google.common.collect.Comparators;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.VersionPage;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds what has expired in a listing of versions, page by page. Its memory does not grow with the listing. For one thread. */
+final class ExpiredVersions {
+    private final Lifecycle lifecycle;
+    private final LifecycleTime now;
+
+    /** The newest version of the key that the listing is at. */
+    private @Nullable FileVersion newest;
+
+    /** The version before this one in the listing, which has replaced it. */
+    private @Nullable FileInfo successor;
+
+    private long noncurrent;
+
+    /**
+     * A version that has to go.
+     *
+     * @param newest the newest version of its key when it was listed
+     */
+    record Expired(FileVersion version, FileInfo newest) {}
+
+    ExpiredVersions(Lifecycle lifecycle, LifecycleTime now) {
+        this.lifecycle = lifecycle;
+        this.now = now;
+    }
+
+    /** Judges the next page. The newest version of a key comes after the others, because only then is it known to be alone. */
+    List<Expired> in(VersionPage page) {
+        List<Expired> expired = new ArrayList<>();
+        for (FileVersion version : page.versions()) {
+            if (version.newest()) {
+                endKey().ifPresent(expired::add);
+                newest = version;
+                noncurrent = 0;
+            } else {
+                judgeNoncurrent(version).ifPresent(expired::add);
+            }
+            successor = version.file();
+        }
+        if (page.next().isEmpty()) {
+            endKey().ifPresent(expired::add);
+        }
+        return expired;
+    }
+
+    private Optional<Expired> judgeNoncurrent(FileVersion version) {
+        FileInfo file = version.file();
+        if (newest == null || successor == null || !newest.file().key().equals(file.key())) {
+            return Optional.empty();
+        }
+        Instant replacedAt = Comparators.max(successor.modifiedAt(), file.modifiedAt());
+        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, now.forVersion(successor))
+                ? Optional.of(new Expired(version, newest.file()))
+                : Optional.empty();
+    }
+
+    /** A marker stays while there is anything behind it. Otherwise a version that is held would come back. */
+    private Optional<Expired> endKey() {
+        return Optional.ofNullable(newest)
+                .filter(last -> last.marker()
+                        ? noncurrent == 0 && lifecycle.hasLoneMarkerExpired(last.file(), now.forVersion(last.file()))
+                        : lifecycle.hasExpired(last.file(), now.forVersion(last.file())))
+                .map(last -> new Expired(last, last.file()));
+    }
+}

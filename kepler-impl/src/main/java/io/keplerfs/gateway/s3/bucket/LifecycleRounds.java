@@ -1,0 +1,130 @@
+package io.keplerfs.gateway.s3.bucket;
+
+import com.google.common.collect.Comparators;
+import com.google.common.primitives.Longs;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.gateway.s3.protocol.BucketDocument;
+import java.time.Duration;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a {@link LifecycleWalk} over each bucket with rules, four times a day. Thread-safe.
+ *
+ * <p>There is no leader. Every node with an S3 port looks for buckets whose round is due, and claims one by writing the time into its
+ * settings with a compare-and-set. So one node walks, and if it dies, another one takes the next round. A node walks one bucket at a
+ * time, and leaves the others to the other nodes meanwhile.
+ */
+public final class LifecycleRounds implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(LifecycleRounds.class);
+
+    /** The note of a bucket that has the start of its last round, in milliseconds. */
+    private static final String LAST_ROUND = "s3.lifecycle-round";
+
+    private static final int ROUNDS_PER_DAY = 4;
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
+
+    /** Enough to share the syncs of the disks, and few enough to leave them to the clients. */
+    private static final int REMOVERS = 8;
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final KeplerCluster cluster;
+    private final Supplier<LifecycleTime> clock;
+    private final Duration day;
+    private final Duration round;
+    private final ScheduledExecutorService walker;
+    private final ThreadPoolExecutor removers;
+
+    /** @param day how long a day of the rules lasts */
+    public LifecycleRounds(KeplerCluster cluster, Supplier<LifecycleTime> clock, Duration day, ThreadFactory threads) {
+        this.cluster = cluster;
+        this.clock = clock;
+        this.day = day;
+        this.round = day.dividedBy(ROUNDS_PER_DAY);
+        this.walker = new ScheduledThreadPoolExecutor(1, threads);
+        this.removers =
+                new ThreadPoolExecutor(REMOVERS, REMOVERS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), threads);
+        removers.allowCoreThreadTimeOut(true);
+    }
+
+    public void start() {
+        long pauseMillis = Comparators.min(round, LONGEST_PAUSE).toMillis();
+        walker.scheduleWithFixedDelay(this::walkDueBuckets, pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);
+    }
+
+    private void walkDueBuckets() {
+        attempt(
+                "all buckets",
+                () -> cluster.buckets().stream()
+                        .takeWhile(bucket -> !walker.isShutdown())
+                        // The listing lacks long notes, such as the rules.
+                        .map(BucketInfo::name)
+                        .forEach(name -> attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)))));
+    }
+
+    /** Returns when the walk has ended. */
+    void walkIfDue(BucketInfo bucket) {
+        if (isDue(bucket)) {
+            attempt("bucket " + bucket.name(), () -> walk(bucket));
+        }
+    }
+
+    /** A round in the far future was claimed with a wrong clock. */
+    private boolean isDue(BucketInfo bucket) {
+        Long last = Longs.tryParse(bucket.settings().notes().getOrDefault(LAST_ROUND, ""));
+        return BucketDocument.LIFECYCLE.text(bucket.settings()).isPresent()
+                && (last == null || Math.abs(clock.get().wall().toEpochMilli() - last) >= round.toMillis());
+    }
+
+    private void walk(BucketInfo seen) throws KeplerException, InterruptedException {
+        LifecycleTime now = clock.get();
+        BucketInfo claimed = cluster.replaceSettings(
+                seen,
+                seen.settings().withNote(LAST_ROUND, Long.toString(now.wall().toEpochMilli())));
+        Lifecycle rules = BucketLifecycle.of(claimed).orElseThrow().withDay(day);
+        new LifecycleWalk(cluster, claimed, rules, now, removers).run(ListOptions.MAX_PAGE_SIZE);
+    }
+
+    private interface Step {
+        void run() throws KeplerException, InterruptedException;
+    }
+
+    private void attempt(String subject, Step step) {
+        try {
+            step.run();
+        } catch (PreconditionFailedException | NotFoundException lost) {
+            log.debug("another node walks {}, or it was changed or deleted", subject, lost);
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+        } catch (KeplerException | RuntimeException failure) {
+            if (!walker.isShutdown()) {
+                log.warn("the lifecycle rules of {} wait for the next round", subject, failure);
+            }
+        }
+    }
+
+    /** Breaks off a running walk. */
+    @Override
+    public void close() {
+        walker.shutdownNow();
+        removers.shutdownNow();
+        if (!Uninterruptibles.awaitTerminationUninterruptibly(walker, CLOSE_TIMEOUT)
+                || !Uninterruptibles.awaitTerminationUninterruptibly(removers, CLOSE_TIMEOUT)) {
+            log.warn("a round of lifecycle rules has not ended within {} s", CLOSE_TIMEOUT.toSeconds());
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.keplerfs.gateway.s3.call;
+
+import io.keplerfs.BucketSettings;
+import io.keplerfs.gateway.s3.permission.BucketAccess;
+import io.keplerfs.gateway.s3.protocol.BucketDocument;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.Replies;
+import io.keplerfs.gateway.s3.protocol.Xml;
+import io.keplerfs.gateway.web.message.Reply;
+import java.util.function.UnaryOperator;
+
+/** Changes the settings of a bucket for a call. */
+public final class BucketChanges {
+    private BucketChanges() {}
+
+    /**
+     * Changes the settings of the bucket, and then answers.
+     *
+     * @param change may run more than once, on any thread, and may refuse the request
+     */
+    public static void apply(Call call, UnaryOperator<BucketSettings> change, Reply success) {
+        String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
+        UnaryOperator<BucketSettings> guarded = settings -> {
+            // A slow client must not change the bucket that another user has made under this name meanwhile.
+            if (!BucketAccess.ownerOf(settings).equals(owner)) {
+                throw Failures.missing(call.request());
+            }
+            return change.apply(settings);
+        };
+        call.then(
+                call.context().cluster.changeBucketAsync(call.request().bucket(), guarded),
+                changed -> call.answer(success));
+    }
+
+    /** @param check refuses a bad document, or returns the one to keep */
+    public static void put(Call call, BucketDocument document, UnaryOperator<Xml> check) {
+        call.body().xml(document.root, sent -> {
+            String text = check.apply(sent).toString();
+            apply(call, settings -> document.set(settings, text), Replies.ok());
+        });
+    }
+
+    /** Deleting what is not there succeeds. */
+    public static void delete(Call call, BucketDocument document) {
+        apply(call, document::remove, Replies.noContent());
+    }
+}

@@ -1,0 +1,90 @@
+package io.keplerfs.gateway.s3.checksum;
+
+import com.google.common.primitives.Longs;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.Xml;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * The checksum of an object or a part.
+ *
+ * @param value base64 of the big-endian bytes, as S3 shows it. A composite one ends with a hyphen and the number of parts
+ */
+public record Checksum(ChecksumAlgorithm algorithm, String value) {
+    public enum Type {
+        /** Over the content, however it was uploaded. */
+        FULL_OBJECT,
+        /** Over the checksums of the parts. */
+        COMPOSITE
+    }
+
+    /** The checksum of one part of an upload, and its length in bytes. */
+    public record OfPart(Checksum checksum, long size) {}
+
+    public static Checksum of(ChecksumAlgorithm algorithm, byte[] digest) {
+        return new Checksum(algorithm, Base64.getEncoder().encodeToString(digest));
+    }
+
+    /** The checksum of an object made of these parts. There is at least one, and all have the same algorithm. */
+    public static Checksum ofParts(Type type, List<OfPart> parts) {
+        ChecksumAlgorithm algorithm = parts.get(0).checksum.algorithm;
+        return type == Type.COMPOSITE ? composite(algorithm, parts) : combined(algorithm, parts);
+    }
+
+    private static Checksum composite(ChecksumAlgorithm algorithm, List<OfPart> parts) {
+        RunningHash digest = algorithm.start();
+        parts.forEach(part -> digest.update(ByteBuffer.wrap(part.checksum.bytes())));
+        return new Checksum(algorithm, of(algorithm, digest.finish()).value + "-" + parts.size());
+    }
+
+    private static Checksum combined(ChecksumAlgorithm algorithm, List<OfPart> parts) {
+        Crc crc = algorithm.crc().orElseThrow();
+        long whole = 0;
+        for (OfPart part : parts) {
+            whole = crc.combine(whole, new BigInteger(1, part.checksum.bytes()).longValue(), part.size);
+        }
+        return of(
+                algorithm,
+                Arrays.copyOfRange(Longs.toByteArray(whole), Long.BYTES - crc.bits() / Byte.SIZE, Long.BYTES));
+    }
+
+    /** Reads what {@link #toString} has written. */
+    public static Checksum parse(String text) {
+        int colon = text.indexOf(':');
+        return new Checksum(ChecksumAlgorithm.valueOf(text.substring(0, colon)), text.substring(colon + 1));
+    }
+
+    public Type type() {
+        return value.contains("-") ? Type.COMPOSITE : Type.FULL_OBJECT;
+    }
+
+    /** Refuses another value with BadDigest. A client may leave out the number of parts. */
+    public void require(String claimed) {
+        if (!value.equals(claimed) && !value.startsWith(claimed + "-")) {
+            throw S3Error.BAD_DIGEST.because(
+                    "the content does not have the " + algorithm + " that the request names, '" + claimed + "'");
+        }
+    }
+
+    public Xml toXml() {
+        return Xml.leaf(algorithm.element(), value);
+    }
+
+    public Xml addWithTypeTo(Xml parent) {
+        return parent.with(toXml()).with("ChecksumType", type());
+    }
+
+    private byte[] bytes() {
+        return Base64.getDecoder().decode(value);
+    }
+
+    /** Such as {@code CRC32:NhCmhg==}. */
+    @Override
+    public String toString() {
+        return algorithm + ":" + value;
+    }
+}

@@ -1,0 +1,81 @@
+package io.keplerfs.gateway.s3.encryption;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.util.Optional;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.IvParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/** The random key of one object. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable. */
+public final class DataKey {
+    static final int BYTES = 32;
+
+    /** RFC 3394. It needs no nonce, and it tells a wrong key from the right one. */
+    private static final String KEY_WRAP = "AESWrap";
+
+    private static final int BLOCK_BYTES = 16;
+
+    private final Key key;
+
+    DataKey(byte[] random) {
+        this(new SecretKeySpec(random, "AES"));
+    }
+
+    private DataKey(Key key) {
+        this.key = key;
+    }
+
+    /** Empty if another key has wrapped it, or if it was changed since. */
+    static Optional<DataKey> unwrap(byte[] wrapped, SecretKey wrapping) {
+        try {
+            Cipher cipher = Cipher.getInstance(KEY_WRAP);
+            cipher.init(Cipher.UNWRAP_MODE, wrapping);
+            return Optional.of(new DataKey(cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY)));
+        } catch (InvalidKeyException wrongKey) {
+            return Optional.empty();
+        } catch (GeneralSecurityException missing) {
+            throw noAes(missing);
+        }
+    }
+
+    byte[] wrap(SecretKey wrapping) {
+        try {
+            Cipher cipher = Cipher.getInstance(KEY_WRAP);
+            cipher.init(Cipher.WRAP_MODE, wrapping);
+            return cipher.wrap(key);
+        } catch (GeneralSecurityException missing) {
+            throw noAes(missing);
+        }
+    }
+
+    /** Returns 32 bytes that only a holder of this key can compute. */
+    byte[] derive(String purpose) {
+        return Hashing.hmacSha256(key.getEncoded()).hashString(purpose, UTF_8).asBytes();
+    }
+
+    /** Returns AES-256-CTR under the key for this purpose, ready for the byte at this offset. It encrypts and decrypts. */
+    Cipher cipher(String purpose, long offset) {
+        byte[] counter = ByteBuffer.allocate(BLOCK_BYTES)
+                .putLong(Long.BYTES, offset / BLOCK_BYTES)
+                .array();
+        try {
+            Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
+            cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(derive(purpose), "AES"), new IvParameterSpec(counter));
+            cipher.update(new byte[(int) (offset % BLOCK_BYTES)]);
+            return cipher;
+        } catch (GeneralSecurityException missing) {
+            throw noAes(missing);
+        }
+    }
+
+    private static IllegalStateException noAes(GeneralSecurityException cause) {
+        return new IllegalStateException("this JVM lacks AES-256 with CTR and key wrap, which encryption needs", cause);
+    }
+}

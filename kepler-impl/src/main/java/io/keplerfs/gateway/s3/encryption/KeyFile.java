@@ -1,0 +1,76 @@
+package io.keplerfs.gateway.s3.encryption;
+
+import static com.google.common.base.Preconditions.checkArgument;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.common.collect.ImmutableListMultimap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The named keys of S3_KEY_FILE, which wrap the data keys of objects. Immutable.
+ *
+ * <pre>
+ * # name    32 bytes in base64
+ * default   3q2+7w...=
+ * payroll   yv66vg...=
+ * payroll   /u36zg...=
+ * </pre>
+ *
+ * <p>The first key of a name wraps, and all of its keys unwrap. So every node can learn a new key before any node uses it.
+ */
+public final class KeyFile {
+    /** The name of the key for SSE-S3. */
+    static final String DEFAULT = "default";
+
+    public static final KeyFile NONE = new KeyFile(ImmutableListMultimap.of());
+
+    private static final Pattern LINE = Pattern.compile("([!-~]{1,255})\\s+([A-Za-z0-9+/]{43}=)");
+
+    private final ImmutableListMultimap<String, SecretKey> keys;
+
+    private KeyFile(ImmutableListMultimap<String, SecretKey> keys) {
+        this.keys = keys;
+    }
+
+    /** @throws IllegalArgumentException if the file cannot be read or is malformed. The message holds nothing of a key */
+    public static KeyFile read(Path file) {
+        try {
+            return parse(Files.readAllLines(file, ISO_8859_1), "S3_KEY_FILE " + file);
+        } catch (IOException unreadable) {
+            throw new IllegalArgumentException("S3_KEY_FILE " + file + " cannot be read: " + unreadable, unreadable);
+        }
+    }
+
+    private static KeyFile parse(List<String> lines, String source) {
+        ImmutableListMultimap.Builder<String, SecretKey> keys = ImmutableListMultimap.builder();
+        for (int at = 0; at < lines.size(); at++) {
+            String line = lines.get(at).strip();
+            if (!line.isEmpty() && !line.startsWith("#")) {
+                Matcher fields = LINE.matcher(line);
+                checkArgument(
+                        fields.matches(),
+                        "line %s of %s needs a name, a blank, and a key as 'openssl rand -base64 32' prints it",
+                        at + 1,
+                        source);
+                keys.put(fields.group(1), new SecretKeySpec(Base64.getDecoder().decode(fields.group(2)), "AES"));
+            }
+        }
+        KeyFile parsed = new KeyFile(keys.build());
+        checkArgument(
+                !parsed.named(DEFAULT).isEmpty(), "%s needs a key with the name '%s', for SSE-S3", source, DEFAULT);
+        return parsed;
+    }
+
+    /** The keys of this name, in the order of the file. Empty for an unknown name. */
+    List<SecretKey> named(String name) {
+        return keys.get(name);
+    }
+}

@@ -1,0 +1,91 @@
+package io.keplerfs.gateway.s3.encryption;
+
+import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The key that wraps the {@link DataKey} of an object: one of the {@link KeyFile}, or the client's own.
+ *
+ * @param name in the key file. For a key of the client it is the key's MD5, which is answered and never stored
+ */
+public record WrappingKey(Kind kind, String name, SecretKey secret) {
+    public static final String ALGORITHM_HEADER = "x-amz-server-side-encryption";
+    static final String KEY_ID_HEADER = ALGORITHM_HEADER + "-aws-kms-key-id";
+    static final String AES256 = "AES256";
+    static final String AWS_KMS = "aws:kms";
+
+    private static final String CUSTOMER = ALGORITHM_HEADER + "-customer-";
+    private static final String CUSTOMER_OF_SOURCE = "x-amz-copy-source-server-side-encryption-customer-";
+    private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
+
+    /** Who has chosen the key. */
+    enum Kind {
+        /** The node. */
+        S3,
+        /** The client, by its name in the key file. */
+        KMS,
+        /** The client, which sends it with every request. */
+        CUSTOMER
+    }
+
+    /** The key that the client sends for the object of the request. */
+    public static Optional<WrappingKey> ofCustomer(S3Request request) {
+        return ofCustomer(request, CUSTOMER);
+    }
+
+    /** The key that the client sends for the source of a copy. */
+    public static Optional<WrappingKey> ofCustomerForSource(S3Request request) {
+        return ofCustomer(request, CUSTOMER_OF_SOURCE);
+    }
+
+    private static Optional<WrappingKey> ofCustomer(S3Request request, String prefix) {
+        String algorithm = request.header(prefix + "algorithm").orElse("");
+        String key = request.header(prefix + "key").orElse("");
+        String md5 = request.header(prefix + "key-MD5").orElse("");
+        if (algorithm.isEmpty() && key.isEmpty() && md5.isEmpty()) {
+            return Optional.empty();
+        } else if (!request.tls() && !request.address().isLoopbackAddress()) {
+            throw S3Error.INVALID_REQUEST.because("a request with a key of the client needs HTTPS");
+        } else if (algorithm.isEmpty() || key.isEmpty() || md5.isEmpty()) {
+            throw S3Error.INVALID_ARGUMENT.because(
+                    "the headers " + prefix + "algorithm, -key and -key-MD5 are needed together");
+        } else if (!algorithm.equals(AES256)) {
+            throw S3Error.INVALID_ENCRYPTION_ALGORITHM.because(prefix + "algorithm must be " + AES256);
+        }
+        return Optional.of(new WrappingKey(Kind.CUSTOMER, md5, decode(key, md5, prefix)));
+    }
+
+    private static SecretKey decode(String key, String md5, String prefix) {
+        if (!KEY.matcher(key).matches()) {
+            throw S3Error.INVALID_ARGUMENT.because(prefix + "key must be the base64 of 32 bytes");
+        }
+        byte[] bytes = Base64.getDecoder().decode(key);
+        if (!Base64.getEncoder()
+                .encodeToString(ChecksumAlgorithm.MD5.digest(bytes))
+                .equals(md5)) {
+            throw S3Error.INVALID_ARGUMENT.because(prefix + "key-MD5 is not the MD5 of the key");
+        }
+        return new SecretKeySpec(bytes, "AES");
+    }
+
+    /** Adds the headers that every answer about the object has. */
+    void describe(HttpHeaders answer) {
+        switch (kind) {
+            case S3 -> answer.set(ALGORITHM_HEADER, AES256);
+            case KMS -> answer.set(ALGORITHM_HEADER, AWS_KMS).set(KEY_ID_HEADER, name);
+            case CUSTOMER -> answer.set(CUSTOMER + "algorithm", AES256).set(CUSTOMER + "key-MD5", name);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return kind.name();
+    }
+}

@@ -1,0 +1,150 @@
+package io.keplerfs.gateway.s3.multipart;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.RepeatedWrite;
+import io.keplerfs.gateway.s3.checksum.Checksum;
+import io.keplerfs.gateway.s3.checksum.ETag;
+import io.keplerfs.gateway.s3.encryption.Encryption;
+import io.keplerfs.gateway.s3.encryption.PartTag;
+import io.keplerfs.gateway.s3.object.ObjectLock;
+import io.keplerfs.gateway.s3.object.Writes;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.Operation;
+import io.keplerfs.gateway.s3.protocol.Replies;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.protocol.Xml;
+import io.keplerfs.gateway.web.message.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves one CompleteMultipartUpload. */
+public final class MultipartCompletion {
+    /** What an entry of the list takes in the request, about. */
+    private static final int BYTES_PER_PART = 128;
+
+    private final Call call;
+    private final S3Request request;
+    private final MultipartUpload upload;
+    private final Encryption encryption;
+    private final PutOptions conditions;
+
+    private MultipartCompletion(Call call, MultipartUpload upload) {
+        this.call = call;
+        this.request = call.request();
+        this.upload = upload;
+        this.encryption = upload.encryption(call);
+        this.conditions = Writes.conditions(request);
+    }
+
+    public static void serve(Call call) {
+        call.then(MultipartUpload.find(call), upload -> {
+            MultipartCompletion completion = new MultipartCompletion(call, upload);
+            call.body().xml("CompleteMultipartUpload", document -> completion.answer(ChosenParts.of(document)));
+        });
+    }
+
+    private void answer(ChosenParts chosen) {
+        int bytes = chosen.byNumber().size() * BYTES_PER_PART;
+        CompletableFuture<FileInfo> object =
+                call.exchange().join(bytes, () -> upload.isDone() ? repeated(chosen) : complete(chosen));
+        call.exchange().answerWhenDone(encryption, call.onEventLoop(object).thenApply(this::reply));
+    }
+
+    /** Any step can fail because another request has completed or aborted the upload. So a failure asks for its state again. */
+    private CompletableFuture<FileInfo> complete(ChosenParts chosen) {
+        return call.onEventLoop(upload.handle().partsAsync())
+                .thenCompose(stored -> write(chosen, chosen.among(stored, upload, encryption)))
+                .exceptionallyCompose(failure -> call.onEventLoop(MultipartUpload.find(call))
+                        .thenCompose(now -> now.isDone() ? repeated(chosen) : failedFuture(explain(failure))));
+    }
+
+    /** The upload is still open, so what is missing is the object. */
+    private Throwable explain(Throwable failure) {
+        return CompletionFailures.unwrap(failure) instanceof NotFoundException && conditions.onlyIfPresent()
+                ? Writes.nothingToMatch()
+                : failure;
+    }
+
+    private CompletableFuture<FileInfo> write(ChosenParts chosen, List<PartInfo> parts) {
+        checkSize(parts.stream().mapToLong(PartInfo::sizeBytes).sum());
+        Notes notes = encryption
+                .addChecksumTo(ObjectLock.withDefault(upload.notesOfObject(), call), checksumOf(parts))
+                .withTag(chosen.etag().orElseThrow());
+        List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
+        PutOptions options = conditions.withNotes(notes);
+        return RepeatedWrite.put(call, options, attempt -> upload.handle().completeAsync(choices, attempt))
+                .exceptionallyCompose(Failures.as(
+                        InvalidRequestException.class,
+                        S3Error.INVALID_PART,
+                        "a part was replaced during the completion"));
+    }
+
+    /** The parts are gone by now. The ETag of the object tells whether the list is the same. */
+    private CompletableFuture<FileInfo> repeated(ChosenParts chosen) {
+        return call.onEventLoop(upload.handle().completeAsync(PutOptions.defaults()))
+                .thenApply(object -> {
+                    if (!chosen.etag().equals(Optional.of(object.tag()))) {
+                        throw S3Error.OPERATION_ABORTED.because("the upload was completed with other parts");
+                    }
+                    return object;
+                });
+    }
+
+    private void checkSize(long bytes) {
+        Optional<String> claimed = request.header("x-amz-mp-object-size");
+        if (claimed.isPresent() && !claimed.get().equals(Long.toString(bytes))) {
+            throw S3Error.INVALID_REQUEST.because(
+                    "the parts have " + bytes + " bytes, but x-amz-mp-object-size is " + claimed.get());
+        } else if (bytes > Operation.Body.CONTENT.maxBytes()) {
+            throw S3Error.ENTITY_TOO_LARGE.because(
+                    "an object may have at most " + Operation.Body.CONTENT.maxBytes() + " bytes");
+        }
+    }
+
+    private Optional<Checksum> checksumOf(List<PartInfo> parts) {
+        return upload.checksumType().map(type -> {
+            if (!request.header("x-amz-checksum-type")
+                    .map(type.name()::equalsIgnoreCase)
+                    .orElse(true)) {
+                throw S3Error.BAD_DIGEST.because("the upload was created with the checksum type " + type);
+            }
+            Checksum checksum = Checksum.ofParts(
+                    type,
+                    parts.stream()
+                            .map(part -> new Checksum.OfPart(
+                                    PartTag.of(part).checksum(encryption).orElseThrow(), part.sizeBytes()))
+                            .toList());
+            request.header(checksum.algorithm().header()).ifPresent(checksum::require);
+            return checksum;
+        });
+    }
+
+    private Reply reply(FileInfo object) {
+        Xml result = Xml.of("CompleteMultipartUploadResult")
+                .with(
+                        "Location",
+                        (request.tls() ? "https://" : "http://")
+                                + request.header("Host").orElse("")
+                                + request.rawPath())
+                .with("Bucket", object.bucket())
+                .with("Key", object.key())
+                .with("ETag", ETag.quoted(object));
+        Xml whole = encryption
+                .checksumIn(object.notes())
+                .map(checksum -> checksum.addWithTypeTo(result))
+                .orElse(result);
+        return Writes.describe(call, object, encryption, Replies.xml(whole));
+    }
+}

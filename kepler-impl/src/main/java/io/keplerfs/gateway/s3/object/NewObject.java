@@ -1,0 +1,80 @@
+package io.keplerfs.gateway.s3.object;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.RepeatedWrite;
+import io.keplerfs.gateway.s3.encryption.Encryption;
+import io.keplerfs.gateway.s3.permission.AccessNotes;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.protocol.Tags;
+import io.keplerfs.gateway.s3.signature.ContentHashes;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * What a request says about the object that it writes. Puts, forms, copies and multipart uploads all begin here.
+ *
+ * @param notes all but those that depend on the content
+ */
+public record NewObject(String contentType, Map<String, String> metadata, Notes notes, Encryption encryption) {
+    public static NewObject of(Call call) {
+        S3Request request = call.request();
+        Notes notes = AccessNotes.ofNewObject(
+                Notes.NONE,
+                request,
+                call.requester(),
+                call.bucketInfo(),
+                call.context().users());
+        notes = ObjectHeaders.addTo(notes, request);
+        notes = Tags.of(request).replaceIn(notes);
+        notes = ObjectLock.addTo(notes, call);
+        call.permissions().checkNew(notes);
+        return new NewObject(
+                ObjectHeaders.contentType(request),
+                ObjectHeaders.metadata(request),
+                notes,
+                call.context().encryptionKeys.forNewObject(request, call.bucketInfo()));
+    }
+
+    public NewObject withNotes(Notes value) {
+        return new NewObject(contentType, metadata, value, encryption);
+    }
+
+    NewObject withEncryption(Encryption value) {
+        return new NewObject(contentType, metadata, notes, value);
+    }
+
+    /** Describes the object to the store, for a write that does not read its content. */
+    public PutOptions addTo(PutOptions options) {
+        return options.withContentType(contentType).withMetadata(metadata).withNotes(encryption.addTo(notes));
+    }
+
+    /** Stores content that has arrived as a whole. */
+    CompletableFuture<FileInfo> put(Call call, PutOptions conditions, byte[] content, ContentHashes hashes) {
+        byte[] stored = encryption.encrypt(content, Encryption.WHOLE);
+        return RepeatedWrite.put(
+                call,
+                addTo(conditions).withNotes(notesWith(hashes)),
+                options -> call.bucket().putAsync(call.request().key(), stored, options));
+    }
+
+    /** @param hashes asked after the last byte */
+    public CompletableFuture<FileInfo> put(
+            Call call, PutOptions conditions, InputStream content, Supplier<ContentHashes> hashes) {
+        return call.bucket()
+                .putAsync(
+                        call.request().key(),
+                        encryption.encrypt(content, Encryption.WHOLE),
+                        addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())));
+    }
+
+    private Notes notesWith(ContentHashes hashes) {
+        return encryption
+                .addChecksumTo(encryption.addTo(notes), hashes.checksum())
+                .withTag(encryption.etag(hashes.md5()));
+    }
+}

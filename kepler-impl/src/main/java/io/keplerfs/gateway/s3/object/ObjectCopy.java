@@ -1,0 +1,165 @@
+package io.keplerfs.gateway.s3.object;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.RepeatedWrite;
+import io.keplerfs.gateway.s3.checksum.Checksum;
+import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
+import io.keplerfs.gateway.s3.checksum.ETag;
+import io.keplerfs.gateway.s3.encryption.Encryption;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.ObjectNote;
+import io.keplerfs.gateway.s3.protocol.Replies;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.protocol.Tags;
+import io.keplerfs.gateway.s3.protocol.Xml;
+import io.keplerfs.gateway.web.message.Reply;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves one CopyObject. The copy shares the stored bytes of its source, unless it needs other encryption or another checksum. */
+public final class ObjectCopy {
+    private static final String METADATA_DIRECTIVE = "x-amz-metadata-directive";
+    private static final String TAGGING_DIRECTIVE = "x-amz-tagging-directive";
+    private static final String CHECKSUM_ALGORITHM = "x-amz-checksum-algorithm";
+
+    /** A copy onto itself must have one of these, or replace metadata or tags. */
+    private static final List<String> CHANGES =
+            List.of(ObjectHeaders.STORAGE_CLASS, CHECKSUM_ALGORITHM, "x-amz-website-redirect-location");
+
+    private final Call call;
+    private final S3Request request;
+    private final CopySource source;
+    private final NewObject target;
+    private final PutOptions conditions;
+    private final Optional<ChecksumAlgorithm> algorithmOfSource;
+    private final Optional<ChecksumAlgorithm> algorithm;
+
+    private ObjectCopy(Call call, CopySource source) {
+        this.call = call;
+        this.request = call.request();
+        this.source = source;
+        this.target = withSource(NewObject.of(call));
+        this.conditions = Writes.conditions(request);
+        this.algorithmOfSource =
+                source.encryption().checksumIn(source.info().notes()).map(Checksum::algorithm);
+        this.algorithm =
+                request.header(CHECKSUM_ALGORITHM).map(ChecksumAlgorithm::parse).or(() -> algorithmOfSource);
+    }
+
+    public static void serve(Call call) {
+        call.then(CopySource.open(call), source -> new ObjectCopy(call, source).answer());
+    }
+
+    private NewObject withSource(NewObject asked) {
+        FileInfo from = source.info();
+        Notes notes = replaces(TAGGING_DIRECTIVE) ? asked.notes() : withTagsOfSource(asked.notes());
+        return replaces(METADATA_DIRECTIVE)
+                ? asked.withNotes(notes)
+                : new NewObject(
+                        from.contentType(),
+                        from.metadata(),
+                        ObjectHeaders.copy(from.notes(), notes),
+                        asked.encryption());
+    }
+
+    /** The caller must be allowed to read these tags, and to put an object with them. */
+    private Notes withTagsOfSource(Notes asked) {
+        ObjectName from = source.name();
+        Tags tags = Tags.of(source.info().notes());
+        if (!tags.values().isEmpty()) {
+            call.permissions()
+                    .toRead(from.bucket(), from.key(), from.versionId())
+                    .checkMayReadTags(source.info().notes());
+        }
+        Notes notes = tags.replaceIn(asked);
+        call.permissions().withNewTags(tags).check();
+        call.permissions().checkNew(notes);
+        return notes;
+    }
+
+    private boolean replaces(String directive) {
+        String value = request.header(directive).orElse("COPY");
+        if (!value.equals("COPY") && !value.equals("REPLACE")) {
+            throw S3Error.INVALID_ARGUMENT.because(directive + " must be COPY or REPLACE, not '" + value + "'");
+        }
+        return value.equals("REPLACE");
+    }
+
+    private void answer() {
+        if (isOntoItself() && !changesAnything()) {
+            throw S3Error.INVALID_REQUEST.because(
+                    "a copy onto itself must change the metadata, the tags, the storage class, the"
+                            + " redirect, the checksum or the encryption");
+        }
+        Optional<Encryption> shared =
+                target.encryption().sharing(source.encryption()).filter(same -> algorithm.equals(algorithmOfSource));
+        Encryption encryption = shared.orElse(target.encryption());
+        CompletableFuture<FileInfo> written = call.exchange()
+                .join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
+                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
+        call.exchange()
+                .answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
+    }
+
+    private boolean isOntoItself() {
+        ObjectName from = source.name();
+        return from.bucket().name().equals(request.bucket())
+                && from.key().equals(request.key())
+                && from.versionId().isEmpty();
+    }
+
+    private boolean changesAnything() {
+        return replaces(METADATA_DIRECTIVE)
+                || replaces(TAGGING_DIRECTIVE)
+                || CHANGES.stream().anyMatch(request::hasHeader)
+                || !target.encryption().equals(source.encryption());
+    }
+
+    private CompletableFuture<FileInfo> join(Encryption encryption) {
+        Notes from = source.info().notes();
+        Notes notes = ObjectNote.CHECKSUM
+                .copy(from, ObjectNote.MULTIPART.copy(from, target.notes()))
+                .withTag(from.tag());
+        // Without any note, the store would give the copy those of its source, and so its ACL.
+        notes = notes.equals(Notes.NONE)
+                ? ObjectNote.STORAGE_CLASS.set(notes, ObjectHeaders.storageClass(notes))
+                : notes;
+        return RepeatedWrite.put(
+                call,
+                target.withNotes(notes).withEncryption(encryption).addTo(conditions),
+                options -> call.bucket().joinAsync(request.key(), List.of(Piece.of(source.info())), options));
+    }
+
+    private CompletableFuture<FileInfo> rewrite() {
+        return source.read(
+                source.whole(), algorithm, content -> target.put(call, conditions, content, content::finish));
+    }
+
+    private CompletableFuture<FileInfo> explain(NotFoundException gone) {
+        return call.bucket()
+                .findAsync(request.key())
+                .thenCompose(present -> conditions.onlyIfPresent() && present.isEmpty()
+                        ? failedFuture(Writes.nothingToMatch())
+                        : CopySource.replaced(gone));
+    }
+
+    private Reply reply(FileInfo copy, Encryption encryption) {
+        Xml result = Xml.of("CopyObjectResult")
+                .with("LastModified", copy.modifiedAt())
+                .with("ETag", ETag.quoted(copy));
+        Xml whole = encryption
+                .checksumIn(copy.notes())
+                .map(checksum -> checksum.addWithTypeTo(result))
+                .orElse(result);
+        return source.describe(Writes.describe(call, copy, encryption, Replies.xml(whole)));
+    }
+}

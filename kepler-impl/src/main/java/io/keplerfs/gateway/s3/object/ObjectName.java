@@ -1,0 +1,137 @@
+package io.keplerfs.gateway.s3.object;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Versions;
+import io.keplerfs.gateway.s3.bucket.BucketVersioning;
+import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.permission.Permissions;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.gateway.web.message.HttpDate;
+import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.values.VersionId;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Names an object, or one version of it, and finds it for a caller.
+ *
+ * @param versionId as the client has sent it. Empty for the current version
+ */
+public record ObjectName(Call call, BucketInfo bucket, String key, Optional<String> versionId) {
+    static final String DELETE_MARKER = "x-amz-delete-marker";
+
+    /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
+    private static final int MAX_ATTEMPTS = 100;
+
+    /** The object of a request. */
+    static ObjectName of(Call call) {
+        return new ObjectName(
+                call, call.bucketInfo(), call.request().key(), call.request().parameter("versionId"));
+    }
+
+    /** Reads the register once, and checks that the caller may have the object. Only a missing one costs a second read. */
+    public CompletableFuture<FileSnapshot> open(Permissions permissions) {
+        Optional<VersionId> version = versionId.map(BucketVersioning::parseId);
+        CompletableFuture<FileSnapshot> read = version.map(
+                        id -> files().versions().snapshotAsync(key, id, GetOptions.defaults()))
+                .orElseGet(() -> files().snapshotAsync(key, GetOptions.defaults()));
+        return call.onEventLoop(read)
+                .exceptionallyCompose(Failures.on(NotFoundException.class, missing -> {
+                    permissions.checkMayKnowMissing();
+                    return marker(version)
+                            .thenCompose(marker ->
+                                    failedFuture(marker.map(this::deleted).orElseGet(this::missing)));
+                }))
+                .thenApply(object -> {
+                    permissions.checkObject(object.info().notes());
+                    return object;
+                });
+    }
+
+    /** Changes the notes of the object. If another writer comes in between, the permission is checked again. */
+    CompletableFuture<FileInfo> annotate(Permissions permissions, UnaryOperator<Notes> change) {
+        return annotate(permissions, false, change);
+    }
+
+    CompletableFuture<FileInfo> annotate(Permissions permissions, boolean overridesHold, UnaryOperator<Notes> change) {
+        Versions versions = files().versions();
+        return repeat(
+                1,
+                () -> open(permissions)
+                        .thenApply(FileSnapshot::info)
+                        .thenCompose(
+                                seen -> versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)));
+    }
+
+    private static CompletableFuture<FileInfo> repeat(int number, Supplier<CompletableFuture<FileInfo>> attempt) {
+        return attempt.get()
+                .exceptionallyCompose(Failures.on(
+                        PreconditionFailedException.class,
+                        lost -> number < MAX_ATTEMPTS
+                                ? repeat(number + 1, attempt)
+                                : failedFuture(new S3Exception(
+                                        S3Error.SLOW_DOWN, "too many others change this object now", lost))));
+    }
+
+    private CompletableFuture<Optional<FileInfo>> marker(Optional<VersionId> version) {
+        return !hasVersions()
+                ? completedFuture(Optional.empty())
+                : files().versions()
+                        .findAsync(key, version)
+                        .thenApply(found -> found.filter(FileVersion::marker).map(FileVersion::file));
+    }
+
+    private S3Exception missing() {
+        return versionId.isPresent()
+                ? S3Error.NO_SUCH_VERSION.because("the object has no version " + versionId.get())
+                : S3Error.NO_SUCH_KEY
+                        .because("The specified key does not exist.")
+                        .withHeader(DELETE_MARKER, "false");
+    }
+
+    private S3Exception deleted(FileInfo marker) {
+        S3Exception error = versionId.isPresent()
+                ? S3Error.METHOD_NOT_ALLOWED
+                        .because("this version is a delete marker")
+                        .withHeader("Allow", "DELETE")
+                        .withHeader("Last-Modified", HttpDate.format(marker.modifiedAt()))
+                : missing();
+        return error.withHeader(DELETE_MARKER, "true")
+                .withHeader(BucketVersioning.ID_HEADER, BucketVersioning.idOf(marker));
+    }
+
+    /** The id of a version as a read answers it. Empty in a bucket that has never kept versions. */
+    Optional<String> idOf(FileInfo version) {
+        return hasVersions() ? Optional.of(BucketVersioning.idOf(version)) : Optional.empty();
+    }
+
+    /** Adds that id to an answer. */
+    Reply identify(FileInfo version, Reply reply) {
+        idOf(version).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
+        return reply;
+    }
+
+    private Bucket files() {
+        return call.context().cluster.bucket(bucket.name());
+    }
+
+    private boolean hasVersions() {
+        return bucket.settings().versioning() != BucketSettings.Versioning.OFF;
+    }
+}

@@ -1,0 +1,26 @@
+/**
+ * Serves the S3 API of docs/reference/s3.md for any {@link io.keplerfs.KeplerCluster}.
+ *
+ * <pre>
+ * request:   S3Gateway → S3Exchange → S3Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)
+ *            → Handlers → the class of the topic, with a Call
+ * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
+ * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
+ * browsers:  Cors → CorsRules, WebsiteVisit → Website
+ * body:      RequestBody → BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
+ * form:      FormUpload → FormReader → PostForm → PostPolicy
+ * buckets:   Buckets, BucketVersioning, ObjectListing;  BucketChanges → BucketDocument (all settings that are documents)
+ * read:      ObjectName → ObjectRead (ObjectConditions, ObjectPart), ObjectAttributes
+ * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
+ * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
+ * cipher:    EncryptionKeys (KeyFile, BucketEncryption) → Encryption (WrappingKey, DataKey) → Keystream, DecryptedSnapshot
+ * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
+ * lifecycle: BucketLifecycle → Lifecycle (LifecycleRule). LifecycleRounds → LifecycleWalk → ExpiredVersions
+ * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
+ * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again
+ * </pre>
+ */
+@NullMarked
+package io.keplerfs.gateway.s3;
+
+import org.jspecify.annotations.NullMarked;

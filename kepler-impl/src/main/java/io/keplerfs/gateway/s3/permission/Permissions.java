@@ -1,0 +1,260 @@
+package io.keplerfs.gateway.s3.permission;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.User;
+import io.keplerfs.gateway.s3.policy.AccessRequest;
+import io.keplerfs.gateway.s3.policy.Policy;
+import io.keplerfs.gateway.s3.policy.Policy.Verdict;
+import io.keplerfs.gateway.s3.policy.StepBudget;
+import io.keplerfs.gateway.s3.protocol.ObjectNote;
+import io.keplerfs.gateway.s3.protocol.Operation;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.gateway.s3.protocol.Tags;
+import io.keplerfs.gateway.s3.signature.Requester;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Decides what the caller of one request may do in one bucket. Every {@code check} throws AccessDenied. Thread-safe.
+ *
+ * <ol>
+ *   <li>A Deny of the bucket's policy refuses everybody. Only the policy itself stays open to those who manage the bucket.
+ *   <li>The public-access block takes away public grants and public policies.
+ *   <li>Then one yes suffices: ownership, the rights of the key, a grant, or an Allow. {@link Need} says which for each operation.
+ * </ol>
+ */
+public final class Permissions {
+    private final Requester requester;
+    private final Optional<String> user;
+    private final BucketInfo bucket;
+    private final BucketAccess access;
+    private final String key;
+    private final RequestFacts facts;
+    private final StepBudget steps = new StepBudget();
+
+    public Permissions(S3Request request, Operation operation, Requester requester, BucketInfo bucket, Instant now) {
+        this(requester, bucket, request.key(), RequestFacts.of(request, operation, now));
+    }
+
+    private Permissions(Requester requester, BucketInfo bucket, String key, RequestFacts facts) {
+        this.requester = requester;
+        this.user = requester.user().map(User::id);
+        this.bucket = bucket;
+        this.access = BucketAccess.of(bucket);
+        this.key = key;
+        this.facts = facts;
+    }
+
+    /** Decides ListBuckets and CreateBucket. */
+    public static void checkWithoutBucket(S3Request request, Operation operation, Requester requester) {
+        if (requester.isAnonymous()) {
+            throw S3Error.ACCESS_DENIED.because(operation + " needs a signed request");
+        } else if (operation == Operation.CREATE_BUCKET
+                && !requester.rights().allows(Right.BUCKETS, request.bucket())) {
+            throw S3Error.ACCESS_DENIED.because("the access key lacks the right 'buckets' for " + request.bucket());
+        }
+    }
+
+    /** Whether ListBuckets shows the bucket: to its owner, and to keys that may read or write its files. */
+    public static boolean isListed(BucketInfo bucket, Requester requester) {
+        return requester.user().map(User::id).equals(Optional.of(BucketAccess.ownerOf(bucket.settings())))
+                || usesFiles(bucket, requester);
+    }
+
+    private static boolean usesFiles(BucketInfo bucket, Requester requester) {
+        return requester.rights().allows(Right.READ, bucket.name())
+                || requester.rights().allows(Right.WRITE, bucket.name());
+    }
+
+    /**
+     * Runs before every handler. It leaves three cases to the handler, which must then call another check: operations that depend on
+     * the object, the keys of DeleteObjects, and a form whose key is still unread. A preflight needs no permission.
+     */
+    public void check() {
+        checkExpectedOwner("x-amz-expected-bucket-owner");
+        Operation operation = facts.operation();
+        boolean later = need(facts).isAboutObject()
+                || operation == Operation.DELETE_OBJECTS
+                || (operation == Operation.POST_OBJECT && key.isEmpty());
+        if (!later && operation != Operation.PREFLIGHT) {
+            require(key, facts);
+        }
+    }
+
+    /** For a handler that has read the object: get, head, attributes, ACL, tags, retention, legal hold, the source of a copy. */
+    public void checkObject(Notes object) {
+        require(key, facts.withObject(object));
+    }
+
+    /** As {@link #checkObject}, for a part of an answer that can be left out. */
+    public boolean allowsObject(Notes object) {
+        return allows(need(facts), facts.action(), key, facts.withObject(object));
+    }
+
+    /** The right to put includes the ACL and the tags of the new object, unless the policy denies these by their own actions. */
+    public void checkNew(Notes object) {
+        if (ObjectNote.ACL.in(object).isPresent()) {
+            as(Operation.PUT_OBJECT_ACL).checkNotDenied();
+        }
+        if (ObjectNote.TAGS.in(object).isPresent()) {
+            as(Operation.PUT_OBJECT_TAGGING).withNewTags(Tags.of(object)).checkNotDenied();
+        }
+    }
+
+    private void checkNotDenied() {
+        if (verdict(facts.action(), key, facts) == Verdict.DENY) {
+            throw refusal(facts.action(), key);
+        }
+    }
+
+    /** For the source of a copy that takes over its tags. */
+    public void checkMayReadTags(Notes object) {
+        require(
+                key,
+                RequestFacts.of(facts.request(), Operation.GET_OBJECT_TAGGING, facts.now())
+                        .withVersion(facts.versionId())
+                        .withObject(object));
+    }
+
+    /** For PutObjectTagging, whose new tags are in its body, and for a copy, whose are those of its source. */
+    public Permissions withNewTags(Tags tags) {
+        return new Permissions(requester, bucket, key, facts.withNewTags(tags));
+    }
+
+    /** For a header that does or tells the same as this other operation. */
+    public Permissions as(Operation other) {
+        return new Permissions(facts.request(), other, requester, bucket, facts.now());
+    }
+
+    /**
+     * Only a caller that may list a key learns that it is missing, lacks a version, or has a delete marker. A website also tells those
+     * who could read the page, because few websites let visitors list them.
+     */
+    public void checkMayKnowMissing() {
+        RequestFacts listing = facts.ofListing(key);
+        boolean isVisit = facts.request().addressing() == S3Request.Addressing.WEBSITE;
+        if (!allows(Need.TO_LIST, listing.action(), "", listing)
+                && !(isVisit && allows(Need.TO_READ_OBJECT, facts.action(), key, facts))) {
+            throw refusal(facts.action(), key);
+        }
+    }
+
+    /** For DeleteObjects, before its body is read. A user gets a refusal for each key instead, as at AWS. */
+    public void checkMayDeleteAny() {
+        Policy policy = access.policy();
+        if (requester.isAnonymous()
+                && !isEntitled(Need.TO_WRITE, Notes.NONE)
+                && !policy.mayAllow(user, facts.operation().action())
+                && !policy.mayAllow(user, facts.operation().actionOnVersion())) {
+            throw refusal(facts.action(), "");
+        }
+    }
+
+    /** For each key of DeleteObjects. Throws SlowDown once the keys before it have used up the steps of the request. */
+    public void checkDelete(String deletedKey, Optional<String> versionId) {
+        if (steps.isSpent()) {
+            throw S3Error.SLOW_DOWN.because("the policy takes too long to judge so many keys. Send this one again");
+        }
+        require(deletedKey, facts.withVersion(versionId));
+    }
+
+    /** The permissions to read another object, which is the source of a copy or a page of a website. */
+    public Permissions toRead(BucketInfo source, String sourceKey, Optional<String> versionId) {
+        RequestFacts read = RequestFacts.of(facts.request(), Operation.GET_OBJECT, facts.now());
+        Permissions permissions = new Permissions(requester, source, sourceKey, read.withVersion(versionId));
+        permissions.checkExpectedOwner("x-amz-source-expected-bucket-owner");
+        return permissions;
+    }
+
+    /** Whether the request asks to bypass the governance of this key, and may do so. */
+    public boolean bypassesGovernance(String heldKey) {
+        return facts.request()
+                        .header("x-amz-bypass-governance-retention")
+                        .filter("true"::equalsIgnoreCase)
+                        .isPresent()
+                && allows(Need.TO_MANAGE, "s3:BypassGovernanceRetention", heldKey, facts);
+    }
+
+    private void checkExpectedOwner(String header) {
+        if (!facts.request().header(header).map(access.owner()::equals).orElse(true)) {
+            throw S3Error.ACCESS_DENIED.because("the owner of " + bucket.name() + " is not the user in " + header);
+        }
+    }
+
+    private void require(String objectKey, RequestFacts judged) {
+        if (!allows(need(judged), judged.action(), objectKey, judged)) {
+            throw refusal(judged.action(), objectKey);
+        }
+    }
+
+    private static Need need(RequestFacts judged) {
+        return Need.of(judged.operation(), judged.versionId().isPresent());
+    }
+
+    private boolean allows(Need need, String action, String objectKey, RequestFacts judged) {
+        Policy policy = access.policy();
+        Verdict verdict = verdict(action, objectKey, judged);
+        if (verdict == Verdict.DENY) {
+            return judged.operation().subResource().equals("policy") && isEntitled(Need.TO_MANAGE, Notes.NONE);
+        }
+        boolean restricted = access.block().restrictsPolicy() && policy.isPublic() && !is(access.owner());
+        return (verdict == Verdict.ALLOW && !restricted)
+                || isEntitled(need, judged.object())
+                || isNativeUse(judged.operation());
+    }
+
+    private Verdict verdict(String action, String objectKey, RequestFacts judged) {
+        Policy policy = access.policy();
+        return policy.isEmpty()
+                ? Verdict.NO_OPINION
+                : policy.judge(new AccessRequest(user, action, resource(objectKey), judged), steps);
+    }
+
+    private boolean isEntitled(Need need, Notes object) {
+        boolean owns = switch (need.subject()) {
+            case BUCKET, BUCKET_OF_OBJECT -> is(access.owner());
+            case OBJECT -> is(access.ownerOf(object));
+            case EITHER -> is(access.owner()) || is(access.ownerOf(object));
+        };
+        return owns
+                || need.isMetBy(requester.rights(), bucket.name())
+                || (access.aclsCount()
+                        && need.permission()
+                                .filter(wanted -> isGranted(need, wanted, object))
+                                .isPresent());
+    }
+
+    private boolean isGranted(Need need, Acl.Permission wanted, Notes object) {
+        Acl acl = need.isAboutObject() ? access.aclOf(object) : access.acl();
+        return acl.allows(wanted, user, !access.block().ignoresAcls());
+    }
+
+    /** Clients ask for the location before they write. And the right to make buckets deletes those that no user has made. */
+    private boolean isNativeUse(Operation operation) {
+        return switch (operation) {
+            case GET_BUCKET_LOCATION -> usesFiles(bucket, requester);
+            case DELETE_BUCKET ->
+                !bucket.settings().notes().containsKey(BucketAccess.OWNER)
+                        && requester.rights().allows(Right.BUCKETS, bucket.name());
+            default -> false;
+        };
+    }
+
+    private boolean is(String id) {
+        return user.isPresent() && user.get().equals(id);
+    }
+
+    private String resource(String objectKey) {
+        return objectKey.isEmpty() ? bucket.name() : bucket.name() + "/" + objectKey;
+    }
+
+    /** It is the same for an object that is missing. */
+    private S3Exception refusal(String action, String objectKey) {
+        return S3Error.ACCESS_DENIED.because(user.map(id -> "the user " + id).orElse("an anonymous caller")
+                + " is not allowed " + action + " on " + resource(objectKey));
+    }
+}

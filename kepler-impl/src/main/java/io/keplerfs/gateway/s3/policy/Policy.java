@@ -1,0 +1,80 @@
+package io.keplerfs.gateway.s3.policy;
+
+import java.util.List;
+import java.util.Optional;
+
+/** The policy of a bucket. Immutable. */
+public final class Policy {
+    /** The policy of a bucket that has none. */
+    public static final Policy NONE = new Policy(List.of());
+
+    /** What a policy says about a request. */
+    public enum Verdict {
+        ALLOW,
+        DENY,
+        NO_OPINION
+    }
+
+    private final List<Statement> statements;
+    private final boolean isPublic;
+
+    private Policy(List<Statement> statements) {
+        this.statements = statements;
+        this.isPublic = statements.stream().anyMatch(Statement::isPublic);
+    }
+
+    /**
+     * Reads the policy of a bucket. It refuses every part that it cannot evaluate, because a skipped part could let in more callers
+     * than the author wanted.
+     *
+     * @throws MalformedPolicyException with the reason
+     */
+    public static Policy parse(String bucket, String json) {
+        return new Policy(PolicyJson.statements(bucket, json));
+    }
+
+    /** Whether the policy has no opinion on anything. */
+    public boolean isEmpty() {
+        return statements.isEmpty();
+    }
+
+    /** One statement that denies outweighs all that allow. A request that takes too much work to judge is denied, too. */
+    public Verdict judge(AccessRequest request, StepBudget budget) {
+        Evaluation evaluation = new Evaluation(request.user());
+        try {
+            return judge(request, evaluation);
+        } catch (Evaluation.TooMuchWorkException undecided) {
+            return Verdict.DENY;
+        } finally {
+            budget.spend(evaluation.steps());
+        }
+    }
+
+    /** Whether a statement allows this action to this user on any resource, under any condition. In doubt the answer is yes. */
+    public boolean mayAllow(Optional<String> user, String action) {
+        Evaluation evaluation = new Evaluation(user);
+        try {
+            return statements.stream().anyMatch(statement -> statement.allows() && statement.names(action, evaluation));
+        } catch (Evaluation.TooMuchWorkException undecided) {
+            return true;
+        }
+    }
+
+    private Verdict judge(AccessRequest request, Evaluation evaluation) {
+        Verdict verdict = Verdict.NO_OPINION;
+        for (Statement statement : statements) {
+            if (statement.appliesTo(request, evaluation)) {
+                if (!statement.allows()) {
+                    return Verdict.DENY;
+                }
+                verdict = Verdict.ALLOW;
+            }
+        }
+        return verdict;
+    }
+
+    /** Whether a statement allows something to everybody, without limiting them to fixed addresses or users. */
+    public boolean isPublic() {
+        return isPublic;
+    }
+}

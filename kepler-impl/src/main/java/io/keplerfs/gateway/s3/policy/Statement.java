@@ -1,0 +1,53 @@
+package io.keplerfs.gateway.s3.policy;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+
+/**
+ * One rule of a policy.
+ *
+ * @param users ids of users, or {@link #EVERYBODY}
+ * @param actions in lower case
+ * @param resources without the start {@code arn:aws:s3:::}
+ */
+record Statement(
+        boolean allows,
+        Choice<String> users,
+        Choice<Wildcard> actions,
+        Choice<Wildcard> resources,
+        List<Condition> conditions) {
+    static final String EVERYBODY = "*";
+
+    /** What an element such as Action names, or all else if the element is NotAction. */
+    record Choice<T>(List<T> named, boolean negated) {
+        boolean includes(Predicate<T> matches) {
+            return negated != named.stream().anyMatch(matches);
+        }
+    }
+
+    /** Whether the statement is about this action of the user of the evaluation. */
+    boolean names(String action, Evaluation evaluation) {
+        String user = evaluation.user().orElse(EVERYBODY);
+        String lower = action.toLowerCase(Locale.ROOT);
+        return users.includes(id -> id.equals(EVERYBODY) || id.equals(user))
+                && actions.includes(pattern -> pattern.matches(lower, evaluation));
+    }
+
+    boolean appliesTo(AccessRequest request, Evaluation evaluation) {
+        return names(request.action(), evaluation)
+                && resources.includes(pattern -> pattern.matches(request.resource(), evaluation))
+                && conditions.stream().allMatch(condition -> holds(condition, request, evaluation));
+    }
+
+    /** A settled condition counts in favour of the caller. */
+    private boolean holds(Condition condition, AccessRequest request, Evaluation evaluation) {
+        return request.facts().isSettled(condition.key()) ? allows : condition.holds(request, evaluation);
+    }
+
+    boolean isPublic() {
+        return allows
+                && users.named().contains(EVERYBODY)
+                && conditions.stream().noneMatch(Condition::limitsCallers);
+    }
+}

@@ -1,0 +1,50 @@
+package io.keplerfs.gateway.s3.protocol;
+
+import com.google.common.base.Ascii;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Ends a request with an error of S3. It has no stack trace, because a refusal is an ordinary answer. */
+public final class S3Exception extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+    /** A message may quote the request, and the answer to DeleteObjects has a thousand messages. */
+    private static final int MAX_MESSAGE_LENGTH = 500;
+
+    private final S3Error error;
+    private final transient Map<String, String> headers;
+
+    S3Exception(S3Error error, String message) {
+        this(error, message, null);
+    }
+
+    public S3Exception(S3Error error, String message, @Nullable Throwable cause) {
+        this(error, message, cause, Map.of());
+    }
+
+    private S3Exception(S3Error error, String message, @Nullable Throwable cause, Map<String, String> headers) {
+        super(Ascii.truncate(message, MAX_MESSAGE_LENGTH, "..."), cause, false, false);
+        this.error = error;
+        this.headers = headers;
+    }
+
+    public S3Error error() {
+        return error;
+    }
+
+    /** Headers that the answer carries beside the error. */
+    public Map<String, String> headers() {
+        return headers;
+    }
+
+    public S3Exception withHeader(String name, String value) {
+        Map<String, String> more = new LinkedHashMap<>(headers);
+        more.put(name, value);
+        return new S3Exception(error, getMessage(), getCause(), more);
+    }
+
+    @Override
+    public String getMessage() {
+        return String.valueOf(super.getMessage());
+    }
+}

@@ -1,0 +1,83 @@
+package io.keplerfs.gateway.s3.protocol;
+
+import com.google.common.collect.ImmutableSortedMap;
+import com.google.common.collect.Maps;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.keplerfs.Notes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The tags of an object or a bucket, sorted by key. */
+public record Tags(ImmutableSortedMap<String, String> values) {
+    public static final int MAX_OF_OBJECT = 10;
+    public static final int MAX_OF_BUCKET = 50;
+    public static final String HEADER = "x-amz-tagging";
+
+    private static final int MAX_KEY_LENGTH = 128;
+    private static final int MAX_VALUE_LENGTH = 256;
+
+    /** The tags that a request gives to a new object. */
+    public static Tags of(S3Request request) {
+        try {
+            return checked(S3Request.parseQuery(request.header(HEADER).orElse("")), MAX_OF_OBJECT);
+        } catch (S3Exception refused) {
+            throw refused.error() == S3Error.INVALID_URI
+                    ? new S3Exception(
+                            S3Error.INVALID_ARGUMENT, HEADER + " must be encoded as the query of a URL", refused)
+                    : refused;
+        }
+    }
+
+    /** @param tagging the root of a document */
+    public static Tags of(Xml tagging, int most) {
+        return checked(
+                tagging.required("TagSet").children("Tag").stream()
+                        .map(tag -> new S3Request.Parameter(
+                                tag.required("Key").text(), tag.text("Value").orElse("")))
+                        .toList(),
+                most);
+    }
+
+    public static Tags of(Notes notes) {
+        Map<String, JsonElement> stored = ObjectNote.TAGS
+                .in(notes)
+                .map(json -> JsonParser.parseString(json).getAsJsonObject().asMap())
+                .orElse(Map.of());
+        return new Tags(ImmutableSortedMap.copyOf(Maps.transformValues(stored, JsonElement::getAsString)));
+    }
+
+    private static Tags checked(List<S3Request.Parameter> given, int most) {
+        if (given.size() > most) {
+            throw S3Error.INVALID_TAG.because("there are " + given.size() + " tags. Allowed are " + most);
+        }
+        Map<String, String> tags = new HashMap<>();
+        for (S3Request.Parameter tag : given) {
+            if (tag.name().isEmpty() || tag.name().length() > MAX_KEY_LENGTH) {
+                throw S3Error.INVALID_TAG.because("the key of a tag needs 1 to " + MAX_KEY_LENGTH + " characters");
+            } else if (tag.value().length() > MAX_VALUE_LENGTH) {
+                throw S3Error.INVALID_TAG.because(
+                        "the tag '" + tag.name() + "' has more than " + MAX_VALUE_LENGTH + " characters");
+            } else if (tags.put(tag.name(), tag.value()) != null) {
+                throw S3Error.INVALID_TAG.because("the tag '" + tag.name() + "' is given twice");
+            }
+        }
+        return new Tags(ImmutableSortedMap.copyOf(tags));
+    }
+
+    /** The notes with these tags in place of their own. */
+    public Notes replaceIn(Notes notes) {
+        JsonObject json = new JsonObject();
+        values.forEach(json::addProperty);
+        return values.isEmpty() ? ObjectNote.TAGS.remove(notes) : ObjectNote.TAGS.set(notes, json.toString());
+    }
+
+    public Xml toXml() {
+        List<Xml> tags = values.entrySet().stream()
+                .map(tag -> Xml.of("Tag").with("Key", tag.getKey()).with("Value", tag.getValue()))
+                .toList();
+        return Xml.of("Tagging", Xml.of("TagSet", tags));
+    }
+}

@@ -1,0 +1,5 @@
+/** The words of S3: requests, operations, errors and XML. */
+@NullMarked
+package io.keplerfs.gateway.s3.protocol;
+
+import org.jspecify.annotations.NullMarked;

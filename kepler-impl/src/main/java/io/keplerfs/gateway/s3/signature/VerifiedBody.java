@@ -1,0 +1,212 @@
+package io.keplerfs.gateway.s3.signature;
+
+import static com.google.common.base.Preconditions.checkState;
+
+import io.keplerfs.base.wire.PushedStream;
+import io.keplerfs.gateway.s3.checksum.Checksum;
+import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
+import io.keplerfs.gateway.s3.checksum.RunningHash;
+import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes the body of one request, and checks it against all that the client claims about it. For one reader at a time.
+ *
+ * <p>Make it before {@code 100 Continue}, because it refuses malformed claims. Then pass the body to {@link #stream} or {@link #bytes}.
+ * A failed check throws an {@link S3Exception} before the content ends, so a put of the stream stores nothing. After the end, as in
+ * {@code PutOptions.withNotesAtEnd}, ask for {@link #md5}, {@link #checksum} and {@link #size}.
+ */
+public final class VerifiedBody {
+    private final BodyClaims claims;
+    private final Optional<ChunkSignatures.Seed> seed;
+
+    /** An algorithm runs once, also if several claims need it. */
+    private final Map<ChecksumAlgorithm, RunningHash> running = new EnumMap<>(ChecksumAlgorithm.class);
+
+    private final Map<ChecksumAlgorithm, byte[]> digests = new EnumMap<>(ChecksumAlgorithm.class);
+    private Optional<ChecksumAlgorithm> algorithm;
+    private @Nullable AwsChunkedStream chunks;
+    private long leastBytes;
+    private long mostBytes = Long.MAX_VALUE;
+    private long size;
+    private volatile boolean verified;
+
+    VerifiedBody(BodyClaims claims, Requester sender) {
+        this.claims = claims;
+        this.seed = sender.seed().filter(any -> claims.hasSignedChunks());
+        if (claims.hasSignedChunks() && seed.isEmpty()) {
+            throw S3Error.INVALID_REQUEST.because("signed chunks need a request with Signature V4");
+        }
+        this.algorithm = claims.algorithm();
+        compute(ChecksumAlgorithm.MD5);
+        algorithm.ifPresent(this::compute);
+        claims.sha256().ifPresent(hash -> compute(ChecksumAlgorithm.SHA256));
+    }
+
+    /** The body of a request. */
+    public static VerifiedBody of(S3Request request, Requester sender) {
+        return new VerifiedBody(BodyClaims.of(request), sender);
+    }
+
+    private void compute(ChecksumAlgorithm one) {
+        running.computeIfAbsent(one, ChecksumAlgorithm::start);
+    }
+
+    /** Refuses other sizes with EntityTooSmall or EntityTooLarge: at once if the size is declared, else while reading. */
+    public void limitSize(long least, long most) {
+        leastBytes = Math.max(leastBytes, least);
+        mostBytes = Math.min(mostBytes, most);
+        claims.size().ifPresent(this::checkSize);
+    }
+
+    /** Makes {@link #checksum} one of this algorithm, as an upload in parts needs. Refuses a request that brings another one. */
+    public void useAlgorithm(ChecksumAlgorithm needed) {
+        if (algorithm.isPresent() && algorithm.get() != needed) {
+            throw S3Error.INVALID_REQUEST.because(
+                    "the upload needs a checksum of " + needed + ", not " + algorithm.get());
+        }
+        algorithm = Optional.of(needed);
+        compute(needed);
+    }
+
+    /** Returns the content. The thread that reads it does the hashing. */
+    public PushedStream stream(PushedStream body) {
+        chunks = claims.isChunked()
+                ? new AwsChunkedStream(body, seed.map(ChunkSignatures::new).orElse(null))
+                : null;
+        return new Content(chunks == null ? body : chunks);
+    }
+
+    /** Returns the content of a body that has arrived as a whole. */
+    public byte[] bytes(byte[] body) {
+        if (!claims.isChunked()) {
+            add(ByteBuffer.wrap(body));
+            end();
+            return body;
+        }
+        try {
+            return stream(PushedStream.of(body)).readAllBytes();
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+
+    /** The MD5 of the content in hexadecimal digits, which is its ETag. */
+    String md5() {
+        checkVerified();
+        return HexFormat.of().formatHex(digest(ChecksumAlgorithm.MD5));
+    }
+
+    /** Empty unless the client or {@link #useAlgorithm} has asked for one. */
+    public Optional<Checksum> checksum() {
+        checkVerified();
+        return algorithm.map(this::checksumOf);
+    }
+
+    long size() {
+        checkVerified();
+        return size;
+    }
+
+    private void checkVerified() {
+        checkState(verified, "the body was not read to its end, or has failed a check");
+    }
+
+    private void add(ByteBuffer bytes) {
+        size += bytes.remaining();
+        if (size > claims.size().orElse(Long.MAX_VALUE)) {
+            throw wrongSize();
+        } else if (size > mostBytes) {
+            checkSize(size);
+        }
+        for (RunningHash digest : running.values()) {
+            digest.update(bytes.duplicate());
+        }
+    }
+
+    private void end() {
+        if (size != claims.size().orElse(size)) {
+            throw wrongSize();
+        }
+        checkSize(size);
+        claims.sha256().ifPresent(this::checkSha256);
+        claims.md5().ifPresent(md5 -> checksumOf(ChecksumAlgorithm.MD5).require(md5));
+        claims.algorithm().ifPresent(one -> claimedChecksum(one).ifPresent(checksumOf(one)::require));
+        verified = true;
+    }
+
+    private S3Exception wrongSize() {
+        return S3Error.INCOMPLETE_BODY.because(
+                "the content does not have the " + claims.size().orElseThrow() + " bytes that the request names");
+    }
+
+    private void checkSize(long bytes) {
+        if (bytes > mostBytes) {
+            throw S3Error.ENTITY_TOO_LARGE.because("the content may have at most " + mostBytes + " bytes");
+        } else if (bytes < leastBytes) {
+            throw S3Error.ENTITY_TOO_SMALL.because("the content needs at least " + leastBytes + " bytes");
+        }
+    }
+
+    private void checkSha256(String claimed) {
+        String computed = HexFormat.of().formatHex(digest(ChecksumAlgorithm.SHA256));
+        if (!computed.equalsIgnoreCase(claimed)) {
+            throw S3Error.X_AMZ_CONTENT_SHA256_MISMATCH.because(
+                    "the body has the SHA-256 " + computed + ", but x-amz-content-sha256 is " + claimed);
+        }
+    }
+
+    private Optional<String> claimedChecksum(ChecksumAlgorithm one) {
+        if (chunks == null || !claims.hasTrailer()) {
+            return claims.checksum();
+        }
+        return Optional.of(chunks.trailer(one.header())
+                .orElseThrow(() -> S3Error.MALFORMED_TRAILER.because(
+                        "the body lacks the trailer " + one.header() + ", which x-amz-trailer announces")));
+    }
+
+    private Checksum checksumOf(ChecksumAlgorithm one) {
+        return Checksum.of(one, digest(one));
+    }
+
+    private byte[] digest(ChecksumAlgorithm one) {
+        return digests.computeIfAbsent(
+                one,
+                unfinished -> Objects.requireNonNull(running.get(unfinished)).finish());
+    }
+
+    /** It takes no {@link #offerTo}, because the bytes would then be hashed on the event loop. */
+    private final class Content extends PushedStream {
+        private final PushedStream source;
+
+        Content(PushedStream source) {
+            this.source = source;
+        }
+
+        @Override
+        public @Nullable ByteBuffer poll(int most) throws IOException {
+            ByteBuffer bytes = source.poll(most);
+            if (bytes != null) {
+                add(bytes);
+            } else if (!verified) {
+                end();
+            }
+            return bytes;
+        }
+
+        @Override
+        public void whenReadable(Runnable reader) {
+            source.whenReadable(reader);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.keplerfs.node.host;
+
+import java.lang.reflect.Member;
+import java.util.stream.Stream;
+
+/**
+ * A library that an application adds only if it wants the part that uses it. The application also chooses the version. So each
+ * library is recognised by the newest method or field that KeplerFS needs of it.
+ */
+public enum OptionalLibrary {
+    /** For the HTTP gateway. Older versions cannot refuse every request whose end is ambiguous. */
+    NETTY(
+            "io.netty:netty-codec-http (4.1.133 or a later 4.1, or 4.2.13 or later)",
+            "io.netty.codec.http",
+            "io.netty.handler.codec.http.HttpDecoderConfig",
+            "setUseRfc9112TransferEncoding"),
+    /** For the remote client. */
+    OKHTTP("com.squareup.okhttp3:okhttp-jvm (5.1 or later)", "okhttp3", "okhttp3.RequestBody", "EMPTY");
+
+    private final String dependency;
+    private final String module;
+    private final String type;
+    private final String member;
+
+    OptionalLibrary(String dependency, String module, String type, String member) {
+        this.dependency = dependency;
+        this.module = module;
+        this.type = type;
+        this.member = member;
+    }
+
+    /** Whether the application has this library in a version that is new enough. */
+    public boolean isUsable() {
+        try {
+            Class<?> found = Class.forName(type, false, OptionalLibrary.class.getClassLoader());
+            // Build tools put a jar that no module requires on the class path, which a module does not read by itself.
+            OptionalLibrary.class.getModule().addReads(found.getModule());
+            return Stream.<Member>concat(Stream.of(found.getMethods()), Stream.of(found.getFields()))
+                    .anyMatch(candidate -> candidate.getName().equals(member));
+        } catch (ClassNotFoundException | NoClassDefFoundError missing) {
+            return false;
+        }
+    }
+
+    /** Tells the developer how to make this library usable. */
+    public String advice() {
+        String advice = "Add the dependency " + dependency;
+        return OptionalLibrary.class.getModule().isNamed()
+                ? advice + " and start Java with --add-modules " + module
+                : advice;
+    }
+}

@@ -1,0 +1,229 @@
+package io.keplerfs.node.salvage;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
+import com.google.common.io.ByteStreams;
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.Hold;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.Salvage.Outcome;
+import io.keplerfs.admin.Salvage.Result;
+import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.values.VersionId;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * Writes one salvaged bucket to a running cluster, through the public API. Each version is written on condition that the one before it
+ * is the newest. So a second run goes on where the first has stopped, and the versions of other writers stay current.
+ *
+ * <p>A version stays unversioned only if it is written while versioning is off. So those that begin a history come first, for all keys.
+ *
+ * @param losses told of settings that cannot be restored
+ */
+record BucketRestore(
+        KeplerCluster cluster,
+        String name,
+        BucketSettings settings,
+        Consumer<Result> listener,
+        Consumer<String> losses) {
+
+    /** This note of S3 comes last. Its rules would expire an older version that is the current one for a moment. */
+    private static final String LIFECYCLE_RULES = "s3.lifecycle";
+
+    /** The running cluster writes this note itself. */
+    private static final String LAST_LIFECYCLE_ROUND = "s3.lifecycle-round";
+
+    /** @param files the versions of each key, the oldest first. They are read twice if the bucket keeps versions */
+    void run(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
+        Map<String, String> notes = Maps.filterKeys(settings.notes(), note -> !note.equals(LAST_LIFECYCLE_ROUND));
+        restoreNotes(Maps.filterKeys(notes, note -> !note.equals(LIFECYCLE_RULES)));
+        restoreFiles(files);
+        restoreNotes(Maps.filterKeys(notes, LIFECYCLE_RULES::equals));
+    }
+
+    private void restoreFiles(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
+        for (Iterable<SalvagedVersion> versions : files) {
+            SalvagedVersion oldest = Iterables.getFirst(versions, null);
+            if (oldest != null && comesFirst(oldest)) {
+                listener.accept(
+                        restore(oldest, Optional.empty(), oldest.info().notes().withHold(Hold.NONE)));
+            }
+        }
+        if (settings.versioning() == Versioning.OFF) {
+            return;
+        }
+        cluster.changeBucket(
+                name, now -> new BucketSettings(Versioning.ON, now.holds() || settings.holds(), now.notes()));
+        for (Iterable<SalvagedVersion> versions : files) {
+            restoreRest(versions);
+        }
+        if (settings.versioning() == Versioning.SUSPENDED) {
+            cluster.changeBucket(name, now -> now.holds() ? now : now.withVersioning(Versioning.SUSPENDED));
+        }
+    }
+
+    /** A bucket that exists keeps the notes that it has. */
+    private void restoreNotes(Map<String, String> notes) throws KeplerException {
+        BucketInfo bucket = cluster.createBucket(name, new BucketSettings(Versioning.OFF, false, notes));
+        if (!bucket.settings().notes().keySet().containsAll(notes.keySet())) {
+            bucket = cluster.changeBucket(name, now -> {
+                Map<String, String> both = new HashMap<>(notes);
+                both.putAll(now.notes());
+                return new BucketSettings(now.versioning(), now.holds(), both);
+            });
+        }
+        Maps.difference(notes, bucket.settings().notes())
+                .entriesDiffering()
+                .keySet()
+                .forEach(note ->
+                        losses.accept("the note " + note + " of the bucket " + name + ". The cluster has another one"));
+    }
+
+    private static boolean comesFirst(SalvagedVersion oldest) {
+        return !oldest.info().versioned() && !oldest.isMarker();
+    }
+
+    private void restoreRest(Iterable<SalvagedVersion> versions) throws IOException {
+        Optional<VersionId> before = Optional.empty();
+        boolean isOldest = true;
+        for (SalvagedVersion version : versions) {
+            FileInfo file = version.info();
+            boolean isThere;
+            if (isOldest && comesFirst(version)) {
+                isThere = restoreHold(file);
+            } else {
+                Result result = restore(version, before, file.notes());
+                listener.accept(result);
+                isThere = result.outcome() == Outcome.RESTORED || result.outcome() == Outcome.ALREADY_PRESENT;
+            }
+            before = isThere ? Optional.of(file.version()) : before;
+            isOldest = false;
+        }
+    }
+
+    /** A hold needs versioning, so an unversioned version gets it afterwards. Returns whether the cluster has the version. */
+    private boolean restoreHold(FileInfo file) throws KeplerException {
+        Optional<FileVersion> found = bucket().versions().find(file.key(), Optional.of(file.version()));
+        Hold hold = file.notes().hold();
+        if (found.isPresent() && found.get().file().notes().hold().equals(Hold.NONE) && !hold.equals(Hold.NONE)) {
+            try {
+                bucket().annotate(file.key(), Optional.of(file.version()), notes -> notes.withHold(hold));
+            } catch (InvalidRequestException refused) {
+                losses.accept("the hold of " + name + "/" + file.key() + ": " + refused.getMessage());
+            }
+        }
+        return found.isPresent();
+    }
+
+    /** @param before the version that must be the newest in the cluster, empty if the key must have none */
+    private Result restore(SalvagedVersion version, Optional<VersionId> before, Notes notes) throws IOException {
+        FileInfo file = version.info();
+        try {
+            Optional<FileVersion> newest = bucket().versions().find(file.key(), Optional.empty());
+            Optional<VersionId> newestId = newest.map(found -> found.file().version());
+            if (newestId.equals(before)) {
+                boolean versioned = write(version, newest, notes);
+                return new Result(
+                        file,
+                        Outcome.RESTORED,
+                        versioned && !file.versioned()
+                                ? "version " + file.version() + " was not versioned, and now it is"
+                                : "");
+            }
+            return bucket().versions()
+                            .find(file.key(), Optional.of(file.version()))
+                            .isPresent()
+                    ? new Result(file, Outcome.ALREADY_PRESENT, "")
+                    : new Result(
+                            file,
+                            Outcome.OTHER_VERSION_PRESENT,
+                            "the cluster has "
+                                    + newestId.map(id -> "version " + id).orElse("lost its other versions"));
+        } catch (CorruptFileException | InvalidRequestException damaged) {
+            return new Result(
+                    file,
+                    Outcome.INCOMPLETE,
+                    damaged.getMessage() + (file.versioned() ? " (version " + file.version() + ")" : ""));
+        } catch (PreconditionFailedException otherWriter) {
+            return new Result(file, Outcome.OTHER_VERSION_PRESENT, String.valueOf(otherWriter.getMessage()));
+        }
+    }
+
+    /** Returns whether the version is versioned now. */
+    private boolean write(SalvagedVersion version, Optional<FileVersion> newest, Notes notes) throws IOException {
+        FileInfo file = version.info();
+        Optional<String> etag = newest.filter(found -> !found.marker())
+                .map(found -> found.file().etag());
+        OptionalLong token = version.token();
+        if (version.isMarker()) {
+            DeleteOptions delete = etag.map(DeleteOptions::ifMatch)
+                    .orElse(DeleteOptions.defaults())
+                    .withVersion(file.version());
+            bucket().delete(file.key(), token.isPresent() ? delete.withFencingToken(token.getAsLong()) : delete);
+            return true;
+        }
+        PutOptions condition = etag.map(PutOptions::ifMatch).orElse(PutOptions.ifAbsent());
+        // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
+        condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
+        condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
+        UnaryOperator<PutOptions> described = options -> options.withContentType(file.contentType())
+                .withMetadata(file.metadata())
+                .withNotes(notes);
+        List<PartInfo> parts = version.parts();
+        try (InputStream content = version.open()) {
+            return (parts.isEmpty()
+                            ? bucket().put(file.key(), content, described.apply(condition))
+                            : writeParts(
+                                    bucket().beginParts(file.key(), described.apply(PutOptions.defaults())),
+                                    parts,
+                                    content,
+                                    condition))
+                    .versioned();
+        }
+    }
+
+    /** The parts keep their numbers and tags, because a writer may need them to make sense of the bytes. */
+    private static FileInfo writeParts(
+            PartUpload upload, List<PartInfo> parts, InputStream content, PutOptions condition) throws IOException {
+        try {
+            for (PartInfo part : parts) {
+                InputStream bytes = new FilterInputStream(ByteStreams.limit(content, part.sizeBytes())) {
+                    @Override
+                    public void close() {}
+                };
+                upload.put(part.number(), bytes, PutOptions.defaults().withNotes(Notes.NONE.withTag(part.tag())));
+            }
+            return upload.complete(parts.stream().map(PartInfo::choice).toList(), condition);
+        } catch (CorruptFileException | InvalidRequestException | PreconditionFailedException refused) {
+            upload.abort();
+            throw refused;
+        }
+    }
+
+    private Bucket bucket() {
+        return cluster.bucket(name);
+    }
+}

@@ -1,0 +1,315 @@
+package io.keplerfs.node.salvage;
+
+import com.google.common.collect.Iterables;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.Salvage;
+import io.keplerfs.backend.disk.OfflineDirectory;
+import io.keplerfs.backend.disk.OfflineDirectory.ValueId;
+import io.keplerfs.cluster.register.value.Summary;
+import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.files.lookup.SalvagedVersionReader;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Transport;
+import io.keplerfs.values.ChunkId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Finds the newest version of each file in the directories of several stopped nodes, and restores them to a cluster.
+ *
+ * <p>The newest version is the readable copy of the register with the highest ballot. A damaged copy is noted, and the rest is
+ * still read.
+ */
+final class DirectorySalvage implements Salvage {
+    private static final Comparator<RegisterKey> ORDER =
+            Comparator.comparing(RegisterKey::bucket).thenComparing(RegisterKey::key);
+
+    private final List<OfflineDirectory> sources = new ArrayList<>();
+    /** Copies of all registers. Files stay here only until they are sorted into {@link #files}. */
+    private final Map<RegisterKey, RegisterCopies> newest = new HashMap<>();
+    /** Files with a version or a marker. */
+    private final TreeMap<RegisterKey, RegisterCopies> files = new TreeMap<>(ORDER);
+
+    private final TreeMap<String, BucketSettings> buckets = new TreeMap<>();
+
+    /** Buckets in which a file has versions. Their records say so too, unless those are lost. */
+    private final Set<String> withVersions = new HashSet<>();
+
+    private final Set<String> unreadable = new LinkedHashSet<>();
+    private final List<Source> read = new ArrayList<>();
+    private long bytes;
+    private long deleted;
+    private long conflicts;
+    private long overtaken;
+
+    private DirectorySalvage() {}
+
+    static DirectorySalvage open(List<Path> paths, long nowMillis) throws IOException {
+        if (paths.isEmpty()) {
+            throw new IOException("there is no source. Name the data directories of all nodes, and backups");
+        }
+        DirectorySalvage salvage = new DirectorySalvage();
+        boolean opened = false;
+        try {
+            for (Path path : paths) {
+                salvage.sources.add(OfflineDirectory.open(path, nowMillis));
+            }
+            salvage.readAll();
+            opened = true;
+            return salvage;
+        } finally {
+            if (!opened) {
+                salvage.close();
+            }
+        }
+    }
+
+    private void readAll() throws IOException {
+        Map<ValueId, RegisterCopies> fastWrites = new HashMap<>();
+        Map<OfflineDirectory, Integer> registers = new HashMap<>();
+        for (OfflineDirectory source : sources) {
+            source.contents().forEach((id, places) -> {
+                boolean isRegister = id.fastWrite() == null;
+                RegisterCopies copies =
+                        isRegister ? copies(newest, id.key(), id.key()) : copies(fastWrites, id, id.key());
+                copies.add(source, places, place -> source.value(id, place));
+                registers.merge(source, isRegister ? 1 : 0, Integer::sum);
+            });
+        }
+        fastWrites.values().forEach(this::deliver);
+        newest.entrySet().removeIf(found -> !sort(found.getKey(), found.getValue()));
+        dropFilesOfDeletedBuckets();
+        newest.clear();
+        noteGaps();
+        for (OfflineDirectory source : sources) {
+            read.add(new Source(source.source(), registers.getOrDefault(source, 0), source.notes()));
+        }
+    }
+
+    /** Other sources need not cover a gap. It may have held a fast write, or a write of which they have no copy. */
+    private void noteGaps() {
+        List<Path> gaps = sources.stream()
+                .filter(OfflineDirectory::hasGaps)
+                .map(OfflineDirectory::source)
+                .toList();
+        if (!gaps.isEmpty()) {
+            unreadable.add("parts of the commit log in " + gaps
+                    + ". Files may be missing or older, and deleted ones may come back");
+        }
+    }
+
+    private static <K> RegisterCopies copies(Map<K, RegisterCopies> all, K key, RegisterKey register) {
+        return all.computeIfAbsent(key, absent -> new RegisterCopies(register));
+    }
+
+    /** Applies a pending fast write. It counts by the time of its ack, as its delivery would have. */
+    private void deliver(RegisterCopies fast) {
+        RegisterKey key = fast.key();
+        Optional<SalvagedVersionReader> version = fast.version();
+        if (version.isEmpty()) {
+            unreadable.add(name(key) + ", a fast write: " + fast.damage());
+            return;
+        }
+        RegisterCopies known = newest.get(key);
+        Optional<SalvagedVersionReader> before = known == null ? Optional.empty() : known.version();
+        if (before.isPresent()
+                && !before.get().isDeleted()
+                && (before.get().keepsVersions() || version.get().keepsVersions())) {
+            if (!before.get().contains(version.get())) {
+                unreadable.add(name(key) + ", a pending write that has yet to join its other versions");
+            }
+        } else if (before.isEmpty() || version.get().follows(before.get())) {
+            newest.put(key, fast.before(known));
+        } else if (!before.get().contains(version.get())) {
+            overtaken++;
+        }
+    }
+
+    /** Counts a register by its kind. Returns false if all its copies are damaged. */
+    private boolean sort(RegisterKey key, RegisterCopies copies) {
+        boolean known = SalvagedVersionReader.isFile(key) ? sortFile(key, copies) : sortRecord(key, copies);
+        noteLoss(key, copies, known);
+        return known;
+    }
+
+    private void noteLoss(RegisterKey key, RegisterCopies copies, boolean readable) {
+        if (!readable) {
+            unreadable.add(name(key) + ": " + copies.damage());
+        } else if (copies.isOlder()) {
+            unreadable.add("the last put or delete of " + name(key) + ". An OLDER version takes its place");
+        }
+    }
+
+    private boolean sortFile(RegisterKey key, RegisterCopies copies) {
+        Optional<SalvagedVersionReader> version = copies.version();
+        if (version.isPresent() && version.get().isDeleted()) {
+            deleted++;
+        } else if (version.isPresent()) {
+            files.put(key, copies);
+            if (version.get().keepsVersions()) {
+                withVersions.add(key.bucket());
+            }
+            bytes += version.get().info().sizeBytes();
+        }
+        return version.isPresent();
+    }
+
+    private boolean sortRecord(RegisterKey key, RegisterCopies copies) {
+        Optional<Boolean> live = copies.isLive();
+        if (live.orElse(false)) {
+            if (SalvagedVersionReader.isBucket(key)) {
+                Optional<BucketSettings> settings = copies.settings();
+                settings.ifPresent(found -> buckets.put(key.key(), found));
+                return settings.isPresent() || copies.isLive().isPresent();
+            } else if (SalvagedVersionReader.isConflict(key)) {
+                conflicts++;
+            }
+        }
+        return live.isPresent();
+    }
+
+    /** Drops the files of deleted buckets. A bucket without any record is kept, because the record itself may be lost. */
+    private void dropFilesOfDeletedBuckets() {
+        List<RegisterKey> inDeletedBuckets = new ArrayList<>();
+        for (RegisterKey key : files.keySet()) {
+            if (!buckets.containsKey(key.bucket())) {
+                if (newest.containsKey(SalvagedVersionReader.bucket(key.bucket()))) {
+                    inDeletedBuckets.add(key);
+                } else {
+                    buckets.put(key.bucket(), BucketSettings.DEFAULTS);
+                }
+            }
+        }
+        for (RegisterKey key : inDeletedBuckets) {
+            RegisterCopies copies = files.remove(key);
+            if (copies != null) {
+                bytes -= copies.version()
+                        .map(version -> version.info().sizeBytes())
+                        .orElse(0L);
+            }
+            deleted++;
+        }
+    }
+
+    private static String name(RegisterKey key) {
+        return key.bucket() + "/" + key.key();
+    }
+
+    @Override
+    public Summary summary() {
+        return new Summary(
+                List.copyOf(buckets.keySet()),
+                files.size(),
+                bytes,
+                deleted,
+                conflicts,
+                overtaken,
+                List.copyOf(unreadable),
+                List.copyOf(read));
+    }
+
+    @Override
+    public void forEach(Consumer<FileInfo> consumer) {
+        for (Map.Entry<RegisterKey, RegisterCopies> file : files.entrySet()) {
+            for (SalvagedVersion version : versions(file)) {
+                if (!version.isMarker()) {
+                    consumer.accept(version.info());
+                }
+            }
+        }
+    }
+
+    /** Returns the versions of a file, the oldest first. Notes and skips what has become unreadable since the start. */
+    private Iterable<SalvagedVersion> versions(Map.Entry<RegisterKey, RegisterCopies> file) {
+        Optional<SalvagedVersionReader> value = file.getValue().version();
+        noteLoss(file.getKey(), file.getValue(), value.isPresent());
+        return value.map(found -> found.versions(this::chunk, unreadable::add)).orElse(List.of());
+    }
+
+    private SalvagedVersion version(FileInfo file) throws IOException {
+        RegisterKey key = new RegisterKey(file.bucket(), 0, file.key());
+        RegisterCopies copies = files.get(key);
+        if (copies == null) {
+            throw new NotFoundException("no source has a file " + name(key));
+        }
+        return copies.version()
+                .flatMap(value -> value.find(file.version(), this::chunk))
+                .orElseThrow(() -> new IOException(
+                        name(key) + " can no longer be read in version " + file.version() + ": " + copies.damage()));
+    }
+
+    @Override
+    public Optional<String> damage(FileInfo file) throws IOException {
+        try (InputStream content = open(file)) {
+            content.transferTo(OutputStream.nullOutputStream());
+            return Optional.empty();
+        } catch (CorruptFileException damaged) {
+            return Optional.of(String.valueOf(damaged.getMessage()));
+        }
+    }
+
+    @Override
+    public InputStream open(FileInfo file) throws IOException {
+        return version(file).open();
+    }
+
+    /** Reads a chunk from the first source with a good copy. The sources note damaged ones. */
+    private Optional<ByteBuffer> chunk(ChunkId id) {
+        return sources.stream()
+                .flatMap(source -> source.chunk(id, Transport.MAX_BODY_BYTES).stream())
+                .findFirst();
+    }
+
+    @Override
+    public void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
+        for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
+            String name = bucket.getKey();
+            BucketSettings settings = bucket.getValue();
+            if (settings.versioning() == BucketSettings.Versioning.OFF && withVersions.contains(name)) {
+                unreadable.add("the settings of the bucket " + name + ". It gets versioning, because it has versions");
+                settings = settings.withVersioning(BucketSettings.Versioning.ON);
+            }
+            Map<RegisterKey, RegisterCopies> own =
+                    files.subMap(new RegisterKey(name, 0, ""), new RegisterKey(name + "\0", 0, ""));
+            new BucketRestore(cluster, name, settings, listener, unreadable::add)
+                    .run(Iterables.transform(own.entrySet(), this::versions));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        IOException failed = null;
+        for (OfflineDirectory source : sources) {
+            try {
+                source.close();
+            } catch (IOException failure) {
+                if (failed == null) {
+                    failed = failure;
+                } else {
+                    failed.addSuppressed(failure);
+                }
+            }
+        }
+        if (failed != null) {
+            throw failed;
+        }
+    }
+}

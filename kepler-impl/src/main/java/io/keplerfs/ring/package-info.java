@@ -1,5 +1,0 @@
-/** Decides which nodes own which part of the hash space. Part of the wire format, because every node must compute the same. */
-@NullMarked
-package io.keplerfs.ring;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,47 @@
+package io.keplerfs.backend.disk;
+
+import static io.keplerfs.backend.disk.DiskFixture.done;
+import static io.keplerfs.backend.disk.DiskFixture.failure;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.backend.disk.tables.SqlTransaction;
+import io.keplerfs.spi.Store;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the log of {@code meta.db} stays bounded while somebody reads for long. */
+class LongReadTest {
+    private static final long MEBIBYTE = 1 << 20;
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void aReadThatKeepsTheLogFromBeingReusedEndsBeforeItFillsTheDisk() throws Exception {
+        RecordingDisk disk = new RecordingDisk(root);
+        disk.setTotalBytes(160 * MEBIBYTE);
+        try (Store store = DiskStore.open(DiskFixture.options(root), disk)) {
+            CompletableFuture<Long> endless = store.read(snapshot -> ((SqlTransaction) snapshot)
+                    .sql()
+                    .number("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30000000)"
+                            + " SELECT count(*) FROM n, (SELECT count(*) FROM settings)"));
+            long written = 0;
+            while (!endless.isDone() && written < 200) {
+                // SQLite logs no page that stays the same.
+                byte[] other = DiskFixture.randomBytes((int) MEBIBYTE, written++);
+                done(store.write(tables -> {
+                    tables.putSetting("large", other);
+                    return true;
+                }));
+            }
+
+            assertThat(failure(endless)).hasMessageContaining("its log grew");
+            assertThat(written).isBetween(20L, 100L);
+            assertThat(Files.size(root.resolve("meta.db-wal"))).isLessThan(100 * MEBIBYTE);
+            assertThat(done(store.read(Store.Snapshot::queued))).isZero();
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package io.keplerfs.backend.disk;
+
+import static io.keplerfs.backend.disk.DiskFixture.done;
+import static io.keplerfs.backend.disk.DiskFixture.failure;
+import static io.keplerfs.backend.disk.LogFixture.NODE;
+import static io.keplerfs.backend.disk.LogFixture.clean;
+import static io.keplerfs.backend.disk.LogFixture.copyOf;
+import static io.keplerfs.backend.disk.LogFixture.dump;
+import static io.keplerfs.backend.disk.LogFixture.flip;
+import static io.keplerfs.backend.disk.LogFixture.key;
+import static io.keplerfs.backend.disk.LogFixture.notes;
+import static io.keplerfs.backend.disk.LogFixture.put;
+import static io.keplerfs.backend.disk.LogFixture.readBack;
+import static io.keplerfs.backend.disk.LogFixture.row;
+import static io.keplerfs.backend.disk.LogFixture.segments;
+import static io.keplerfs.backend.disk.LogFixture.text;
+import static io.keplerfs.backend.disk.LogFixture.values;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.backend.disk.log.LogFile;
+import io.keplerfs.backend.disk.tables.SqlConnection;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.QueueRow;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.MemberState;
+import io.keplerfs.values.NodeAddress;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Cuts the power before every step that a store takes on its disk. Each cut is a copy of the directory that has lost or torn
+ * what was not synced. A store must start from it with all tables as they were before or after the running call.
+ */
+class PowerCutTest {
+    @TempDir
+    private Path home;
+
+    private Path root() {
+        return home.resolve("data");
+    }
+
+    private RecordingDisk disk;
+
+    @BeforeEach
+    void makeDisk() {
+        disk = new RecordingDisk(root());
+    }
+
+    private DiskStore open() throws IOException {
+        return DiskStore.open(DiskFixture.withoutCheckpoints(root()), disk);
+    }
+
+    private final List<Path> cuts = new CopyOnWriteArrayList<>();
+    private final Random random = new Random(1);
+
+    /** Without its write-ahead log, meta.db is as its last checkpoint has synced it. */
+    private void cutThePower(boolean keepWal) {
+        try {
+            Path copy = copyOf(root());
+            Files.deleteIfExists(copy.resolve("meta.db-shm"));
+            if (!keepWal) {
+                Files.deleteIfExists(copy.resolve("meta.db-wal"));
+            }
+            for (Path segment : segments(copy)) {
+                tear(segment, disk.syncedBytes(root().resolve(copy.relativize(segment))));
+            }
+            cuts.add(copy);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private void tear(Path segment, long synced) throws IOException {
+        long size = Files.size(segment);
+        switch (size == synced ? 0 : random.nextInt(4)) {
+            case 1 -> LogFixture.cut(segment, synced);
+            case 2 -> LogFixture.cut(segment, random.nextLong(synced, size));
+            case 3 -> flip(segment, random.nextLong(synced, size));
+            default -> {}
+        }
+    }
+
+    @Test
+    void everyTableKeepsWhatWasAcknowledged() throws IOException {
+        run(8);
+    }
+
+    @Test
+    @Tag("long")
+    void everyTableKeepsWhatWasAcknowledgedInALongRun() throws IOException {
+        run(100);
+    }
+
+    private void run(int calls) throws IOException {
+        disk.setTotalBytes(LogFixture.TINY_DISK);
+        try (DiskStore store = open()) {
+            store.metadata().checkpoint();
+            ChunkId chunk = DiskFixture.stored(store, new byte[] {1});
+            disk.beforeEachStep(step -> cutThePower(random.nextInt(3) == 0));
+            for (int call = 1; call <= calls; call++) {
+                List<String> before = dump(store);
+                call(store, call, chunk);
+                checkCuts(List.of(before, dump(store)));
+                cutThePower(false);
+                checkCuts(List.of(dump(store)));
+            }
+            assertThat(LogFile.number(segments(root()).get(0)))
+                    .as("the cleaner has worked")
+                    .isGreaterThan(1);
+        }
+    }
+
+    private void call(DiskStore store, int call, ChunkId chunk) throws IOException {
+        if (call % 6 == 0) {
+            clean(store);
+        } else if (call % 7 == 3) {
+            failure(LogFixture.write(store, tables -> {
+                change(tables, call, chunk);
+                throw new IllegalStateException("undone");
+            }));
+        } else {
+            done(LogFixture.write(store, tables -> change(tables, call, chunk)));
+        }
+    }
+
+    private static VersionId version(int number) {
+        return new VersionId(new UUID(1, number));
+    }
+
+    private void change(Store.Transaction tables, int call, ChunkId chunk) {
+        tables.putRegister(row(call % 2, call, text("often replaced " + call, 6_000)));
+        tables.putRegister(row(2 + random.nextInt(12), call, text("value " + call, 20 + random.nextInt(1_000))));
+        RegisterRow old = tables.register(key(random.nextInt(14)));
+        tables.putRegister(
+                new RegisterRow(old.key(), new Ballot(call + 1, NODE), old.accepted(), old.value(), old.memory()));
+        tables.removeRegister(key(random.nextInt(30)));
+        tables.setAsideRegister(key(2 + random.nextInt(30)));
+        tables.pin(chunk, new Pin(version(call), "photos", "cat"));
+        tables.confirm(version(call - 1), null, 9);
+        tables.release(version(call - 2), 9);
+        tables.putPendingWrite(new PendingWriteRow(key(1), version(call), new Ballot(call, NODE), new byte[] {7}));
+        tables.removePendingWrite(key(1), version(call - 4));
+        tables.enqueue(new QueueRow("test", new byte[] {(byte) call}, NODE, 1, "test", 0, 0, 0));
+        tables.dequeue("test", new byte[] {(byte) (call - 2)}, NODE);
+        tables.putPeer(
+                new MemberInfo(NODE, "b", "zone", 1, new NodeAddress("localhost", 1, 2, 3), call, MemberState.ALIVE));
+        tables.putSetting("call", new byte[] {(byte) call});
+    }
+
+    private void checkCuts(List<List<String>> allowed) throws IOException {
+        for (Path cut : cuts) {
+            Map<String, String> values;
+            try (DiskStore restarted = LogFixture.reopen(cut)) {
+                assertThat(dump(restarted)).isIn(allowed);
+                put(restarted, row(99, 1, "after the cut"));
+                values = values(restarted);
+            }
+            Files.delete(cut.resolve("meta.db"));
+            assertThat(values(cut)).as("a rebuild from the log alone").isEqualTo(values);
+            assertThat(notes(cut)).containsExactly("meta.db is missing");
+        }
+        cuts.clear();
+    }
+
+    /** The release before the commit log has written it: 300 registers, of which one was removed, and a fast write. */
+    private void unpackOldDirectory() throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(
+                Objects.requireNonNull(getClass().getResourceAsStream("/data-directories/schema-11.zip")))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Files.createDirectories(root().resolve(entry.getName()).getParent());
+                Files.copy(zip, root().resolve(entry.getName()));
+            }
+        }
+    }
+
+    @Test
+    void aConversionContinuesAfterACutAtAnyStep() throws IOException {
+        unpackOldDirectory();
+        Map<String, String> old = values(root());
+        assertThat(readBack(root())).hasSize(299).isEqualTo(old);
+        long oldBytes = Files.size(root().resolve("meta.db"));
+        // The write-ahead log stays, because the new schema is synced in it.
+        disk.beforeEachStep(step -> cutThePower(true));
+
+        try (DiskStore store = open()) {
+            assertThat(values(store)).isEqualTo(old);
+            assertThat(store.metadata()
+                            .read(tables -> tables.pendingWrites(key(1)))
+                            .size())
+                    .isEqualTo(1);
+            for (Path cut : cuts) {
+                assertThat(values(cut)).isEqualTo(old);
+            }
+            checkCuts(List.of(dump(store)));
+        }
+        assertThat(root().resolve("manifests")).doesNotExist();
+        assertThat(Files.size(root().resolve("meta.db"))).isLessThan(oldBytes / 2);
+    }
+
+    @Test
+    void anOldDirectoryThatMayHaveLostPromisesIsNotConverted() throws Exception {
+        unpackOldDirectory();
+        try (SqlConnection sql = MetadataDatabase.connectToChange(root().resolve("meta.db"))) {
+            sql.update("UPDATE settings SET value = x'0000000000000001' WHERE name = 'journal'");
+        }
+        assertThatThrownBy(this::open).hasMessageContaining("is older than the journal");
+
+        DiskFixture.delete(root().resolve("manifests"));
+        assertThatThrownBy(this::open).hasMessageContaining("manifests is missing");
+    }
+}

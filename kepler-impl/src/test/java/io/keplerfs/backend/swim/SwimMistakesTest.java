@@ -1,0 +1,91 @@
+package io.keplerfs.backend.swim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.keplerfs.sim.Patch;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Proves that the simulation finds each planted bug. {@link SwimFigures} prints after how many seeds. */
+@Tag("long")
+class SwimMistakesTest {
+    private static final int ENOUGH_SEEDS = 20;
+
+    private static final List<GossipScenario> CHEAPEST_FIRST = List.of(
+            GossipScenario.ONE_LINK_IS_CUT,
+            GossipScenario.ONE_DIES,
+            GossipScenario.HALVES,
+            GossipScenario.LEAVES_AMONG_REPLAYS,
+            GossipScenario.SLOW_MEMBERS,
+            GossipScenario.SWARM);
+
+    record Failure(long seed, String message) {}
+
+    /** Each bug, with a scenario and a seed that are known to find it. */
+    static Stream<Arguments> bugs() {
+        return Stream.of(
+                arguments("NO_REFUTATION", GossipScenario.HALVES, 1),
+                arguments("REFUTES_WITHOUT_RAISING", GossipScenario.HALVES, 1),
+                arguments("SUSPICION_NEVER_SHRINKS", GossipScenario.ONE_DIES, 1),
+                arguments("LATE_NACK", GossipScenario.ONE_DIES, 1),
+                arguments("NO_LOCAL_HEALTH", GossipScenario.SLOW_MEMBERS, 1),
+                arguments("NO_BUDDY_PING", GossipScenario.ONE_DIES, 1),
+                arguments("DEAD_FORGOTTEN", GossipScenario.HALVES, 1),
+                arguments("DEAD_NOT_RETRIED", GossipScenario.HALVES, 1),
+                arguments("OLD_ACCUSATION_HOLDS", GossipScenario.HALVES, 1),
+                arguments("LEFT_COMES_BACK", GossipScenario.LEAVES_AMONG_REPLAYS, 1),
+                arguments("REPLAY_REVIVES", GossipScenario.HALVES, 1),
+                arguments("PAUSE_NOT_FORGIVEN", GossipScenario.SWARM, 1),
+                arguments("RETRANSMITS_FOR_EVER", GossipScenario.ONE_DIES, 1),
+                arguments("ROUNDS_NOT_SHUFFLED", GossipScenario.ONE_DIES, 1),
+                arguments("NO_INDIRECT_PROBES", GossipScenario.ONE_LINK_IS_CUT, 1),
+                arguments("DEAD_NOT_LEARNED", GossipScenario.SWARM, 4),
+                arguments("FULL_STATE_BURIES", GossipScenario.HALVES, 1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("bugs")
+    void eachPlantedBugIsFound(String bug, GossipScenario knownScenario, long knownSeed) {
+        Patch.named(bug).plant().run(() -> {
+            Failure found = failure(bug, knownScenario, knownSeed)
+                    .or(() -> search(bug))
+                    .orElseThrow(() -> new AssertionError(bug + " is not found within " + ENOUGH_SEEDS + " seeds"));
+
+            assertThat(found.message())
+                    .contains("of seed " + found.seed())
+                    .contains("-Dseed=" + found.seed())
+                    .contains("the last events");
+        });
+    }
+
+    /** Tries all scenarios with each seed from 1 on. */
+    static Optional<Failure> search(String bug) {
+        for (long seed = 1; seed <= ENOUGH_SEEDS; seed++) {
+            for (GossipScenario scenario : CHEAPEST_FIRST) {
+                Optional<Failure> found = failure(bug, scenario, seed);
+                if (found.isPresent()) {
+                    return found;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Failure> failure(String bug, GossipScenario scenario, long seed) {
+        try {
+            scenario.run(seed);
+            return Optional.empty();
+        } catch (AssertionError caught) {
+            String message = String.valueOf(caught.getMessage());
+            System.out.println(bug + " found by seed " + seed + " of " + scenario + ": "
+                    + message.lines().findFirst().orElse(""));
+            return Optional.of(new Failure(seed, message));
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.keplerfs.base.async;
+
+import org.jspecify.annotations.NullMarked;

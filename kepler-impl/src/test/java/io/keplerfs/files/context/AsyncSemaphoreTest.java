@@ -1,0 +1,59 @@
+package io.keplerfs.files.context;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Test;
+
+class AsyncSemaphoreTest {
+    private final SimLoop time = new SimLoop(1);
+    private final SimProcess loop = new SimProcess(time, 0);
+    private final AsyncSemaphore permits = new AsyncSemaphore(2, "none free");
+
+    private CompletableFuture<Void> acquire(int seconds) {
+        return permits.acquire(loop, Duration.ofSeconds(seconds));
+    }
+
+    @Test
+    void callersWithoutAPermitWaitInTurn() {
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isCompleted();
+        CompletableFuture<Void> first = acquire(10);
+        CompletableFuture<Void> second = acquire(10);
+        assertThat(first).isNotDone();
+
+        permits.release();
+        assertThat(first).isCompleted();
+        assertThat(second).isNotDone();
+        permits.release();
+        assertThat(second).isCompleted();
+
+        permits.release();
+        permits.release();
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isNotDone();
+    }
+
+    @Test
+    void aCallerThatTimesOutLosesNoPermit() {
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isCompleted();
+        CompletableFuture<Void> impatient = acquire(1);
+        CompletableFuture<Void> patient = acquire(60);
+        time.runUntil(() -> false, Duration.ofSeconds(2));
+        assertThat(impatient)
+                .failsWithin(Duration.ZERO)
+                .withThrowableOfType(ExecutionException.class)
+                .withCauseInstanceOf(UnavailableException.class)
+                .withMessageContaining("none free");
+
+        permits.release();
+        assertThat(patient).isCompleted();
+    }
+}

@@ -1,0 +1,354 @@
+package io.keplerfs.gateway.s3;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.primitives.Bytes;
+import io.keplerfs.Bucket;
+import io.keplerfs.Conflict;
+import io.keplerfs.Credentials;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Starts today's nodes on the data directories of three nodes of commit eb7be69e. Node a had stopped with a fast write that only it
+ * had, and b and c were killed. {@code MakeReleasedCluster.java} beside the directories shows what was written. The tests share the
+ * cluster, and none reads what another one changes.
+ */
+class ReleasedClusterTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");
+    private static final String SECRET = "correct horse battery staple";
+    private static final String SSE = "x-amz-server-side-encryption";
+    private static final String ONLY_IN_LOG = "only in the log";
+
+    private static final List<KeplerNode> NODES = new ArrayList<>();
+
+    /** The ids, ETags and times that the release chose. */
+    private static final Properties WRITTEN = new Properties();
+
+    @TempDir
+    private static Path home;
+
+    @BeforeAll
+    static void startNodesOnCopies() throws Exception {
+        try (FileSystem zipped = openZip();
+                Stream<Path> entries = Files.walk(zipped.getPath("/")).skip(1)) {
+            for (Path entry : entries.toList()) {
+                Files.copy(entry, home.resolve(entry.toString().substring(1)));
+            }
+        }
+        try (Reader in = Files.newBufferedReader(home.resolve("written.properties"))) {
+            WRITTEN.load(in);
+        }
+        for (String label : List.of("a", "b", "c")) {
+            KeplerOptions.Builder options = KeplerOptions.local(label, home.resolve(label))
+                    .httpPort(KeplerOptions.NO_HTTP)
+                    .fsync(false)
+                    .clusterSecret(SECRET)
+                    .conflictRetention(Duration.ofDays(36_500))
+                    .s3(s3 -> s3.withPort(0).withKeyFile(home.resolve("s3.keys")));
+            if (!NODES.isEmpty()) {
+                options.seeds("127.0.0.1:" + NODES.get(0).address().gossipPort());
+            }
+            NODES.add(KeplerNode.start(options.build()));
+        }
+        for (KeplerNode node : NODES) {
+            assertThat(node.awaitReady(PATIENCE)).isTrue();
+        }
+    }
+
+    @AfterAll
+    static void closeNodes() {
+        NODES.forEach(KeplerNode::close);
+        NODES.clear();
+    }
+
+    private static FileSystem openZip() throws Exception {
+        return FileSystems.newFileSystem(Path.of(
+                Objects.requireNonNull(ReleasedClusterTest.class.getResource("/data-directories/cluster-eb7be69e.zip"))
+                        .toURI()));
+    }
+
+    private static byte[] content(int seed, int size) {
+        byte[] bytes = new byte[size];
+        for (int i = 0; i < size; i++) {
+            bytes[i] = (byte) (seed + i % 251);
+        }
+        return bytes;
+    }
+
+    private static String written(String name) {
+        return Objects.requireNonNull(WRITTEN.getProperty(name), name);
+    }
+
+    private static Bucket bucket(String name) {
+        return NODES.get(1).cluster().bucket(name);
+    }
+
+    private static S3Client ann() {
+        return new S3Client(NODES.get(2).s3Uri().orElseThrow(), "ann-key", "the-secret-key-of-ann");
+    }
+
+    private static S3Client root() {
+        return ann().withKey("root", Credentials.root(SECRET).bearerToken().substring("kfs_root_".length()));
+    }
+
+    private static S3Client reader() {
+        return ann().withKey(written("reader.id"), written("reader.secret"));
+    }
+
+    private static void assertBytes(byte[] actual, byte[] expected) {
+        assertThat(Arrays.mismatch(actual, expected))
+                .as("first wrong byte of %d, where %d were written", actual.length, expected.length)
+                .isEqualTo(-1);
+    }
+
+    private static void assertBytes(S3Client.Request request, byte[] expected) {
+        assertBytes(request.send().isOk().body(), expected);
+    }
+
+    private static void assertBytes(FileSnapshot snapshot, byte[] expected) throws IOException {
+        try (InputStream in = snapshot.stream()) {
+            assertBytes(in.readAllBytes(), expected);
+        }
+    }
+
+    private static void assertWritten(FileInfo file, String name) {
+        assertThat(file.version() + " " + file.etag() + " " + file.modifiedAt()).isEqualTo(written(name));
+    }
+
+    @Test
+    void writesThatOnlyTheCommitLogHadAreThere() throws Exception {
+        try (FileSystem zipped = openZip();
+                Stream<Path> entries = Files.walk(zipped.getPath("/"))) {
+            List<Path> holders = new ArrayList<>();
+            for (Path file : entries.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file, ISO_8859_1).contains(ONLY_IN_LOG)) {
+                    holders.add(file.getParent());
+                }
+            }
+            assertThat(holders).map(Path::toString).containsExactlyInAnyOrder("/b/commitlog", "/c/commitlog");
+        }
+
+        for (KeplerNode node : NODES) {
+            Bucket last = node.cluster().bucket("last");
+            assertBytes(last.get(ONLY_IN_LOG + ": chunks"), content(90, 70_000));
+            assertBytes(last.get(ONLY_IN_LOG + ": inline"), content(91, 900));
+        }
+    }
+
+    @Test
+    void olderVersionsAreReadFromTheRegisterAndFromItsPage() throws IOException {
+        List<FileVersion> versions = new ArrayList<>();
+        bucket("versions").versions().list("paged").forEach(version -> versions.add(0, version));
+
+        assertThat(versions.remove(3).marker()).isTrue();
+        assertThat(versions).hasSize(10).noneMatch(FileVersion::marker);
+        for (int i = 0; i < versions.size(); i++) {
+            FileInfo file = versions.get(i).file();
+            byte[] expected = content(20 + i, i == 1 ? 70_000 : 12_000);
+            assertWritten(file, "paged." + i);
+            assertThat(file.contentType()).isEqualTo("text/x-paged");
+            assertThat(file.metadata()).isEqualTo(Map.of("number", "" + i));
+            assertBytes(
+                    bucket("versions").versions().snapshot("paged", file.version(), GetOptions.defaults()), expected);
+            assertBytes(reader().get("versions/paged?versionId=" + file.version()), expected);
+        }
+    }
+
+    @Test
+    void aDeleteMarkerHidesAVersionAndAFileFromBeforeVersioning() throws IOException {
+        List<FileVersion> versions = new ArrayList<>();
+        bucket("versions").versions().list("marked").forEach(versions::add);
+
+        assertThat(bucket("versions").find("marked")).isEmpty();
+        assertThat(versions).extracting(FileVersion::marker).containsExactly(true, false, false);
+        assertWritten(versions.get(1).file(), "marked");
+        assertWritten(versions.get(2).file(), "unversioned");
+        reader().get("versions/marked").send().hasStatus(404).hasHeader("x-amz-delete-marker", "true");
+        assertBytes(
+                reader().get("versions/marked?versionId="
+                        + versions.get(1).file().version()),
+                content(11, 70_000));
+        assertBytes(reader().get("versions/marked?versionId=null"), content(10, 100));
+    }
+
+    @Test
+    void holdsAndRetentionStillProtectTheirVersions() throws IOException {
+        Bucket holds = bucket("holds");
+        Map<String, Hold> expected = Map.of(
+                "legal", Hold.NONE.withLegal(true),
+                "governance", Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, FAR),
+                "compliance", Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, FAR));
+        for (Map.Entry<String, Hold> held : expected.entrySet()) {
+            FileInfo file = holds.find(held.getKey()).orElseThrow();
+            assertWritten(file, file.key());
+            assertThat(file.notes().hold()).isEqualTo(held.getValue());
+            assertThatThrownBy(() -> holds.versions().delete(file.key(), file.version(), DeleteOptions.defaults()))
+                    .isInstanceOf(ForbiddenException.class);
+            assertBytes(holds.get(file.key()), content(30, 300));
+        }
+        root().get("holds/legal?legal-hold").send().isOk().has("Status", "ON");
+        root().get("holds/compliance?retention").send().isOk().has("Mode", "COMPLIANCE");
+
+        // This date has passed while the whole cluster was down. At most six hours of such a time count.
+        FileInfo over = holds.find("over").orElseThrow();
+        assertThat(over.notes().hold().until()).isEqualTo("2021-01-01T00:00:00Z");
+        assertThatThrownBy(() -> holds.versions().delete("over", over.version(), DeleteOptions.defaults()))
+                .isInstanceOf(ForbiddenException.class);
+    }
+
+    @Test
+    void aCompletedUploadKeepsItsPartsAndAnOpenOneCanBeCompleted() throws IOException {
+        Bucket parts = bucket("parts");
+        FileSnapshot completed = parts.snapshot("completed", GetOptions.defaults());
+        assertWritten(completed.info(), "completed");
+        assertThat(completed.parts()).extracting(PartInfo::sizeBytes).containsExactly(70_000L, 500L);
+        assertBytes(completed, Bytes.concat(content(40, 70_000), content(42, 500)));
+
+        assertThat(parts.partUploads().list("open"))
+                .extracting(PartUploadInfo::id)
+                .containsExactly(written("open"));
+        PartUpload open = parts.partUploads().get("open", written("open"));
+        open.put(3, content(43, 10));
+        assertThat(open.complete(PutOptions.defaults()).contentType()).isEqualTo("text/x-parts");
+        assertBytes(parts.get("open"), Bytes.concat(content(40, 70_000), content(41, 500), content(43, 10)));
+    }
+
+    @Test
+    void aMultipartObjectKeepsItsPartsAndAnEncryptedUploadCanBeCompleted() {
+        S3Answer completed = ann().get("s3-parts/completed").send().isOk();
+        completed.hasHeader("ETag", written("s3-parts/completed"));
+        assertBytes(completed.body(), Bytes.concat(new byte[5 << 20], content(50, 600)));
+        assertBytes(
+                ann().get("s3-parts/completed?partNumber=2")
+                        .send()
+                        .hasStatus(206)
+                        .body(),
+                content(50, 600));
+
+        String upload = "s3-parts/open?uploadId=" + written("s3-parts/open.upload");
+        String etag = written("s3-parts/open.1");
+        ann().get("s3-parts?uploads").send().isOk().has("Upload/UploadId", written("s3-parts/open.upload"));
+        ann().get(upload).send().isOk().has("Part/ETag", etag);
+        ann().post(upload)
+                .body("<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + etag
+                        + "</ETag></Part></CompleteMultipartUpload>")
+                .send()
+                .isOk();
+        assertEncrypted(ann().get("s3-parts/open"), content(51, 17_000)).hasHeader(SSE, "AES256");
+    }
+
+    @Test
+    void encryptedObjectsAreDecryptedWithTheirKeys() throws Exception {
+        assertEncrypted(ann().get("encrypted/sse-s3"), content(60, 17_000))
+                .hasHeader(SSE, "AES256")
+                .hasHeader("ETag", written("encrypted/sse-s3"));
+        ann().get("encrypted/sse-s3?tagging").send().isOk().has("TagSet/Tag/Value", "secret");
+        assertEncrypted(ann().get("encrypted/sse-kms"), content(61, 700)).hasHeader(SSE, "aws:kms");
+        assertEncrypted(ann().get("encrypted/parts"), content(63, 800)).hasHeader("ETag", written("encrypted/parts"));
+        assertEncrypted(withCustomerKey(content(3, 32)), content(62, 17_000))
+                .hasHeader("ETag", written("encrypted/sse-c"));
+
+        withCustomerKey(content(4, 32)).send().hasStatus(400);
+        assertThat(bucket("encrypted").get("sse-s3")).hasSize(17_000).isNotEqualTo(content(60, 17_000));
+    }
+
+    private static S3Answer assertEncrypted(S3Client.Request request, byte[] plain) {
+        S3Answer answer = request.send().isOk();
+        assertBytes(answer.body(), plain);
+        assertThat(answer.headers().keySet()).anyMatch(name -> name.startsWith(SSE));
+        return answer;
+    }
+
+    private static S3Client.Request withCustomerKey(byte[] key) throws Exception {
+        byte[] md5 = MessageDigest.getInstance("MD5").digest(key);
+        return ann().get("encrypted/sse-c")
+                .header(SSE + "-customer-algorithm", "AES256")
+                .header(SSE + "-customer-key", Base64.getEncoder().encodeToString(key))
+                .header(SSE + "-customer-key-md5", Base64.getEncoder().encodeToString(md5));
+    }
+
+    @Test
+    void aKnownConflictIsKeptAndAPendingFastWriteBecomesOne() throws IOException {
+        Bucket bucket = bucket("conflicts");
+        List<Conflict> conflicts = await().atMost(PATIENCE)
+                .until(() -> bucket.conflicts().listPage(ListOptions.prefix("")).conflicts(), all -> all.size() == 2);
+
+        assertWritten(conflicts.get(0).loser(), "found.loser");
+        assertConflict(conflicts.get(0), "found", content(70, 70_000), content(71, 70_000));
+        assertConflict(conflicts.get(1), "not found", content(80, 800), content(81, 800));
+    }
+
+    private static void assertConflict(Conflict conflict, String key, byte[] loser, byte[] winner) throws IOException {
+        Bucket bucket = bucket("conflicts");
+        FileSnapshot current = bucket.snapshot(key, GetOptions.defaults());
+        assertWritten(current.info(), key);
+        assertThat(conflict.winner()).contains(current.info().version());
+        assertBytes(current, winner);
+        assertBytes(bucket.conflicts().snapshot(key, conflict.loser().version(), GetOptions.defaults()), loser);
+    }
+
+    @Test
+    void accessKeysKeepTheirSecretsRightsAndStates() throws IOException {
+        AccessKeys keys = ClusterAdmin.of(NODES.get(0).cluster()).accessKeys();
+        AccessKey reader = keys.get(written("reader.id"));
+
+        assertThat(keys.list()).extracting(AccessKey::id).containsOnly("ann-key", "disabled-key", reader.id());
+        assertThat(keys.get("ann-key").user()).isEqualTo(new User("ann", "Ann", Optional.of("ann@example.com")));
+        assertThat(reader.rights()).isEqualTo(Rights.NONE.with(Right.READ, "vers*"));
+        assertThat(reader.expiresAt()).contains(FAR);
+        reader().get("versions/paged").send().isOk();
+        reader().get("encrypted/sse-s3").send().hasStatus(403);
+        for (String name : List.of("disabled", "removed")) {
+            ann().withKey(name + "-key", "the-secret-key-of-" + name)
+                    .get("versions/paged")
+                    .send()
+                    .hasStatus(403);
+        }
+    }
+}

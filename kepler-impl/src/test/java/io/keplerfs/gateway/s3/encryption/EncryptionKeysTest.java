@@ -1,0 +1,102 @@
+package io.keplerfs.gateway.s3.encryption;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.net.InetAddresses;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.gateway.s3.checksum.Checksum;
+import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EncryptionKeysTest {
+    private static final String OLD = "default " + "A".repeat(42) + "E=";
+    private static final String NEW = "default " + "B".repeat(42) + "E=";
+    private static final BucketInfo BUCKET = new BucketInfo("bucket", Instant.EPOCH);
+
+    @TempDir
+    Path directory;
+
+    private EncryptionKeys keys(String... lines) throws IOException {
+        return new EncryptionKeys(
+                KeyFile.read(Files.write(directory.resolve("keys"), List.of(lines))), new SplittableRandom(1));
+    }
+
+    private static S3Request request(String header, String value) {
+        HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.PUT, "/bucket/key");
+        head.headers().set(header, value);
+        return S3Request.parse(head, false, InetAddresses.forString("192.0.2.1"), List.of(), List.of());
+    }
+
+    private static Notes writtenWith(EncryptionKeys keys) {
+        return keys.forNewObject(request(WrappingKey.ALGORITHM_HEADER, "AES256"), BUCKET)
+                .addTo(Notes.NONE);
+    }
+
+    @Test
+    void theFirstKeyOfANameWrapsAndAllUnwrap() throws IOException {
+        Notes before = writtenWith(keys("# comment", "", OLD, NEW));
+        Notes after = writtenWith(keys(NEW, OLD));
+
+        assertThat(keys(NEW, OLD).open(before, Optional.empty())).isInstanceOf(Encryption.Aes.class);
+        assertThat(keys(NEW).open(after, Optional.empty())).isInstanceOf(Encryption.Aes.class);
+        assertThatThrownBy(() -> keys(NEW).open(before, Optional.empty()))
+                .hasMessageContaining("lacks the key 'default'");
+    }
+
+    @Test
+    void whatWasWrittenWithoutAKeyFileStaysReadableWithOne() throws IOException {
+        Notes notes = writtenWith(new EncryptionKeys(KeyFile.NONE, new SplittableRandom(1)));
+
+        assertThat(keys(NEW).open(notes, Optional.empty())).isInstanceOf(Encryption.Aes.class);
+    }
+
+    @Test
+    void aBadKeyFileIsRefusedWithoutShowingAKey() {
+        assertThatThrownBy(() -> keys(OLD, "short c2VjcmV0"))
+                .hasMessageContaining("line 2 of S3_KEY_FILE")
+                .hasMessageNotContaining("c2VjcmV0");
+        assertThatThrownBy(() -> keys("not-" + OLD)).hasMessageContaining("needs a key with the name 'default'");
+        assertThatThrownBy(() -> KeyFile.read(directory.resolve("missing"))).hasMessageContaining("cannot be read");
+    }
+
+    @Test
+    void aKeyOfTheClientMustNotCrossTheNetworkInTheClear() {
+        assertThatThrownBy(() -> WrappingKey.ofCustomer(request("x-amz-server-side-encryption-customer-key", "key")))
+                .hasMessageContaining("HTTPS");
+    }
+
+    /** The values were computed with OpenSSL by docs/internals/formats.md. If this test fails, stored objects are lost. */
+    @Test
+    void theStoredFormatStaysReadable() throws IOException {
+        Notes notes = Notes.NONE
+                .with("s3.encryption", "S3 default kZ9mT5+AX++HzFLqBFDxDbQsibleKKc1bEC0JRUWjQeVXiDAiK91Rw==")
+                .with("s3.checksum", "CRC32:6pVW8g==");
+
+        Encryption encryption = keys(OLD).open(notes, Optional.empty());
+
+        byte[] plain = "more than one block of AES".getBytes(UTF_8);
+        assertThat(encryption.encrypt(plain, Encryption.WHOLE))
+                .asBase64Encoded()
+                .isEqualTo("JKC+qdE6uLDslp2kJtEVdEG5bJ16ubS4Ids=");
+        assertThat(encryption.encrypt(plain, "00ff"))
+                .asBase64Encoded()
+                .isEqualTo("exn79gS3DrQ+FBsmb76/ptgOWUTkZagkybE=");
+        assertThat(encryption.checksumIn(notes)).contains(new Checksum(ChecksumAlgorithm.CRC32, "AAAAAA=="));
+    }
+}

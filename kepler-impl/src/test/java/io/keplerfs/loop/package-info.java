@@ -1,4 +1,0 @@
-@NullMarked
-package io.keplerfs.loop;
-
-import org.jspecify.annotations.NullMarked;

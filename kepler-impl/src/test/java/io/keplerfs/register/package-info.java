@@ -1,4 +1,0 @@
-@NullMarked
-package io.keplerfs.register;
-
-import org.jspecify.annotations.NullMarked;
