@@ -39,7 +39,9 @@ class LongReadTest {
             }
 
             assertThat(failure(endless)).hasMessageContaining("its log grew");
-            assertThat(written).isBetween(20L, 100L);
+            // The logs may grow by 20 MiB. A write adds one to the commit log, and another if SQLite happens to commit
+            // it.
+            assertThat(written).isBetween(10L, 100L);
             assertThat(Files.size(root.resolve("meta.db-wal"))).isLessThan(100 * MEBIBYTE);
             assertThat(done(store.read(Store.Snapshot::queued))).isZero();
         }
