@@ -92,8 +92,8 @@
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
     <surefire.forks>4</surefire.forks>
-    <failsafe.forks>2</failsafe.forks>
     <!-- Tests with these tags. Those tagged "seeds" run more seeds of a simulation in the profile long. -->
+    <!-- Those tagged "busy" wait for no timer, so .ci/run gives them only the processor time that other tests leave. -->
     <test.groups/>
     <test.excluded.groups>long</test.excluded.groups>
     <seeds.times>1</seeds.times>
@@ -171,7 +171,7 @@
           <skipITs>${skipTests}</skipITs>
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
-          <forkCount>${failsafe.forks}</forkCount>
+          <forkCount>2</forkCount>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
@@ -333,7 +333,8 @@
         <test.groups>long | seeds</test.groups>
         <test.excluded.groups/>
         <seeds.times>3</seeds.times>
-        <test.compilers/>
+        <!-- The optimising compiler inlines less, and so leaves more processor time to the simulations. -->
+        <test.compilers>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.compilers>
       </properties>
     </profile>
     <profile>

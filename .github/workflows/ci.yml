@@ -30,7 +30,7 @@ jobs:
       fail-fast: false
       matrix:
         java: [17, 25]
-        stage: [checks, long, processes, users]
+        stage: [checks, long, processes, simulations, users]
     steps:
       # Without git, the checkout has no history. The stage "checks" reads the last release from it.
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates

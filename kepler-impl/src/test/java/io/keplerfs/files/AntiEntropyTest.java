@@ -20,11 +20,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that anti-entropy repairs what no message and no task has brought to an owner. Runs whole nodes under virtual time.
  */
+@Tag("long")
+@Tag("busy")
 class AntiEntropyTest {
     private static final Duration A_ROUND = Duration.ofMinutes(12);
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * page, and often stops within one. Each key has one writer, whose next write waits for the last. So the order of versions is known.
  */
 @Tag("long")
+@Tag("busy")
 class ChangeFeedSeedsTest {
     private static final int KEYS = 30;
 

@@ -56,6 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * ten minutes.
  */
 @Tag("long")
+@Tag("busy")
 class ChunkLifeCycleTest {
     @Test
     void aCommittedUploadsReferencesAreConfirmedAtOnce() {

@@ -37,9 +37,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Follows fast writes, the versions that they replace and the chunks of both. Runs whole nodes under virtual time. */
+@Tag("long")
+@Tag("busy")
 class FastWriteStoriesTest {
     private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
     private static final int FILE_BYTES = content(1).length;

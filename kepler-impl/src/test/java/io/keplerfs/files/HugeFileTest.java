@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * Puts, reads and deletes sparse files through the production code. A terabyte has 262,144 chunks of 4 MiB. The bytes are
  * never hashed, stored or copied. The test numbers the chunks, and the store claims to have them.
  */
+@Tag("busy")
 class HugeFileTest {
     private static final int CHUNK = 4 << 20;
     static final int TERABYTE = 262_144;

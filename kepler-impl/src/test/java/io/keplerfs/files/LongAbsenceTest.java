@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * minutes.
  */
 @Tag("long")
+@Tag("busy")
 class LongAbsenceTest {
     private static final int DAYS = 21;
     private static final int FILES = 60;

@@ -28,10 +28,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Checks what the weekly audit finds and repairs, and that it harms nothing. Runs whole nodes under virtual time. */
+@Tag("long")
+@Tag("busy")
 class ManifestAuditTest {
     private static void forget(VirtualCluster cluster, int node, ChunkId chunk) {
         cluster.await(cluster.node(node).store().write(tables -> {

@@ -24,9 +24,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what collection, joins and drains get from the comparison of owners, and what it costs them. Runs under virtual time. */
+@Tag("long")
+@Tag("busy")
 class OneComparisonTest {
     private static byte[] ofChunks(int chunks) {
         byte[] content = new byte[chunks * VirtualNode.CHUNK];

@@ -27,9 +27,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Breaks an upload in parts at every step. Runs whole nodes under virtual time, with days of ten minutes. */
+@Tag("long")
+@Tag("busy")
 class PartLifeCycleTest {
     private static final PutOptions PLAIN = PutOptions.defaults();
     private static final byte[] WHOLE = Bytes.concat(content(1), content(2));

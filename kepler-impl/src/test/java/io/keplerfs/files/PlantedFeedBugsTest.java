@@ -6,6 +6,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plants a mistake in each rule of the change feed, and shows that a test finds it. */
 @Tag("long")
+@Tag("busy")
 class PlantedFeedBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * mistake, so that the node needs no switch for it.
  */
 @Tag("long")
+@Tag("busy")
 class PlantedJoinBugsTest {
     enum Bug {
         A_COPY_PINS_NOTHING(

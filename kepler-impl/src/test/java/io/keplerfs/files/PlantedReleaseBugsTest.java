@@ -6,6 +6,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plants a mistake in each step of releases, renewals and the removal of tombstones, and shows that a test finds it. */
 @Tag("long")
+@Tag("busy")
 class PlantedReleaseBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """

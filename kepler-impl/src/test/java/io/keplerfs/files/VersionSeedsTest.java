@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * messages get lost, and nodes crash, pause and are cut off. {@link VersionModel} checks the history after each round.
  */
 @Tag("long")
+@Tag("busy")
 class VersionSeedsTest {
 
     private static final String KEY = "a";

@@ -47,9 +47,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls everything that versions, notes, holds and settings offer. Runs whole nodes under virtual time. */
+@Tag("busy")
 class VersionsTest {
 
     private static final PutOptions PLAIN = PutOptions.defaults();
@@ -464,6 +466,7 @@ class VersionsTest {
     }
 
     @Test
+    @Tag("long")
     void aThousandWritesOfOneKeyAtOnceAreAllKept() {
         bucket.set(Versioning.ON);
         long now = cluster.node(1).process.time().millis();

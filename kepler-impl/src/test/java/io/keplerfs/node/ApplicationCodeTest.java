@@ -64,6 +64,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -74,6 +75,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Code of the application may block, throw and call the API wherever a node or a remote client runs it. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class ApplicationCodeTest {
     private static final Duration BOUND = Duration.ofMinutes(2);
     /** As many as the threads that a node or a client has for such work. */

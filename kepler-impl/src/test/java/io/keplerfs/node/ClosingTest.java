@@ -39,10 +39,12 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that every call ends with an outcome when its node is closed. */
+@Tag("long")
 class ClosingTest {
     private static final int CHUNK = 64 * 1024;
     private static final Duration BOUND = Duration.ofSeconds(60);

@@ -19,12 +19,14 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Founds clusters that cannot see each other, gives them files, and lets them meet. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class ClusterMergeTest {
     private static final int CHUNK = 64 * 1024;
 

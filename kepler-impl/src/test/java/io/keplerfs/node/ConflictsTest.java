@@ -31,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests conflicts between fast writes and other writes, on three nodes that are cut off from each other. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class ConflictsTest {
     private static final int CHUNK = 64 * 1024;
     private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);

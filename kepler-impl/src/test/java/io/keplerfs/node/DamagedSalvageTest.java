@@ -22,10 +22,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damages meta.db in many places and tests that all readable files are still found. */
+@Tag("long")
 class DamagedSalvageTest {
     private static final int FILES = 40;
     private static final int PAGE_BYTES = 4096;

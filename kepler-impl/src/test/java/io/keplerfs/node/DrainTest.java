@@ -19,9 +19,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that drained nodes hand over their chunks. */
+@Tag("long")
 class DrainTest {
     private static final int CHUNK = 64 * 1024;
     private static final int FILES = 25;

@@ -34,9 +34,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests three nodes of which some have full disks: which calls work, which are refused, and the messages. */
+@Tag("long")
 class FullDisksTest {
     private static final int CHUNK = 64 * 1024;
     private static final long TOTAL = 1L << 30;

@@ -52,6 +52,7 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -191,6 +192,7 @@ class InMemoryClusterTest {
     }
 
     @Test
+    @Tag("long")
     void aThousandChunksAndMoreMakeATree() throws Exception {
         int size = 2100 * CHUNK + 5;
         byte[] pattern = random(CHUNK);

@@ -18,9 +18,11 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that embedded and remote listeners get the same events of members. */
+@Tag("long")
 class MemberEventsTest {
     private final InMemoryNetwork network = InMemoryNetwork.create();
     private final List<KeplerEvent> embedded = new CopyOnWriteArrayList<>();

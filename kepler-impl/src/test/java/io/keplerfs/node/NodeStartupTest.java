@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a node tells others of itself when it starts, and what is left when it cannot start. */
+@Tag("long")
 class NodeStartupTest {
     @TempDir
     private Path home;

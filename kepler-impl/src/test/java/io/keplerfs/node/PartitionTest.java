@@ -31,9 +31,11 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests five nodes of which two are cut off from the other three. LongPartitionTest lets the time of an eviction pass. */
+@Tag("long")
 class PartitionTest {
     private static final int CHUNK = 64 * 1024;
     private static final int INLINE = 1024;

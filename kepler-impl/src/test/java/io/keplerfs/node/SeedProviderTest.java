@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests nodes that find each other through a {@link SeedProvider}, over real sockets. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class SeedProviderTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -29,10 +29,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores buckets that keep versions from the directory of a stopped node, through the remote client as the command line does. */
+@Tag("long")
 class VersionSalvageTest {
 
     private static final Notes HEAVY = Notes.NONE.with("ballast", "x".repeat(20_000));

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * view of the other three, one of which may crash and restart meanwhile. Then the lost nodes return. More seeds:
  * {@code -Dseeds=500}.
  */
+@Tag("busy")
 class ForcedViewTest {
     private static final int SEEDS = Integer.getInteger("seeds", 6);
     private static final int SIZE = 5;

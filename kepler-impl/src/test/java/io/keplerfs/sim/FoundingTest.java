@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts nodes that have no cluster yet, and counts their clusters. */
+@Tag("busy")
 class FoundingTest {
     private static final int SEEDS = 200;
     private static final int SCHEDULES = Integer.getInteger("seeds", 50);

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that no planted bug goes stale, and that a stale one cannot pass for a bug that was found. */
+@Tag("busy")
 class PatchTest {
     @Test
     void everyPatchAppliesAndChangesItsClasses() {

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tells scenarios that random runs meet once in tens of thousands of seeds. Each goes well, and goes wrong with one
  * rule broken.
  */
+@Tag("busy")
 class RegisterScenarioTest {
     private static final Duration SHORT = Duration.ofMillis(300);
 

@@ -8,11 +8,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the messages of views at several sizes. {@link ViewCostFigures} goes on to 1,000 nodes. */
+@Tag("long")
+@Tag("busy")
 class ViewCostTest {
     @ParameterizedTest
     @ValueSource(ints = {4, 16, 64})

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tells scenarios of views that random runs meet too rarely. */
+@Tag("busy")
 class ViewScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(5);
     private static final Duration NEVER = Duration.ofDays(1);

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Puts a real nginx in front of a node. Every request then comes from a loopback address. */
+@Tag("long")
 class NginxIT {
     private static final String SECRET = "correct horse battery staple";
 
@@ -155,7 +156,6 @@ class NginxIT {
     }
 
     @Test
-    @Tag("long")
     void thePageWorksThroughTheProxyAndLearnsNoAddressOfAMember() throws Exception {
         startAsDocumented();
         try (Browser browser = new Browser(List.of())) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lets processes run out of memory in places where the error is caught. */
+@Tag("long")
 class OutOfMemoryIT {
     @TempDir
     Path home;
@@ -40,7 +41,6 @@ class OutOfMemoryIT {
 
     /** Netty takes memory off the heap in blocks of 4 MiB, the first one for the first request. */
     @Test
-    @Tag("long")
     void anErrorThatNettyCatchesEndsTheNode() throws Exception {
         String options = "-XX:MaxDirectMemorySize=2m -Dio.netty.allocator.numDirectArenas=1";
         try (Daemon node = new Daemon("node-a", home, FreePorts.next(), 0, 0)

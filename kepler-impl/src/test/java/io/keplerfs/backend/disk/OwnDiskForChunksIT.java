@@ -15,10 +15,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Puts {@code chunks/} on another file system than the rest of the data directory. */
+@Tag("long")
 class OwnDiskForChunksIT {
     private static final int SIZE = 1_000;
 

@@ -52,6 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Cuts the power before every step that a store takes on its disk. Each cut is a copy of the directory that has lost or torn
  * what was not synced. A store must start from it with all tables as they were before or after the running call.
  */
+@Tag("long")
+@Tag("busy")
 class PowerCutTest {
     @TempDir
     private Path home;
@@ -107,7 +109,6 @@ class PowerCutTest {
     }
 
     @Test
-    @Tag("long")
     void everyTableKeepsWhatWasAcknowledgedInALongRun() throws IOException {
         run(100);
     }

@@ -13,10 +13,12 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("busy")
 class DetectorTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -144,6 +146,7 @@ class DetectorTest {
     }
 
     @Test
+    @Tag("long")
     void deadMembersAreForgottenAfterADay() {
         List<GossipNode> nodes = network.cluster(3);
         nodes.get(2).crash();

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Proves that the simulation finds each planted bug. {@link SwimFigures} prints after how many seeds. */
 @Tag("long")
+@Tag("busy")
 class SwimMistakesTest {
     private static final int ENOUGH_SEEDS = 20;
 

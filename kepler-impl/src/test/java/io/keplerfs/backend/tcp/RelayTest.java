@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that an attacker who owns the network between two nodes can neither read nor change a byte. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
+@Tag("long")
 class RelayTest {
     private static final String TEXT = "pay 100 to alice. ";
 
@@ -66,7 +67,6 @@ class RelayTest {
         }
     }
 
-    @Tag("long")
     @Test
     void smallAndLargeFilesStayWholeWhileARelayFlipsBits() throws Exception {
         startCluster(List.of(SECRET));

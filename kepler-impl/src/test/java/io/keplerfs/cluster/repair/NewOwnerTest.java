@@ -26,9 +26,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests whom a new owner of 1,200 chunks asks, which copies it queues, and how many at a time. */
+@Tag("long")
+@Tag("busy")
 class NewOwnerTest {
     private static final int CHUNKS = 1_200;
     private static final long SELF = 9;

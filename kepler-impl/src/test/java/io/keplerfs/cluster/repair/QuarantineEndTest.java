@@ -33,10 +33,13 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how long a damaged copy and its row stay on a real disk, while months pass in virtual time. */
+@Tag("long")
+@Tag("busy")
 class QuarantineEndTest {
     private static final NodeId SELF = new NodeId(new UUID(0, 1));
     private static final Pin PIN = new Pin(new VersionId(new UUID(1, 1)), "files", "key");

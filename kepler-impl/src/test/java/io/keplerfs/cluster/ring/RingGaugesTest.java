@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.function.LongToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Test;
  * varies by 4 % with 256 virtual nodes and three copies, and by as much again because the space is cut into 2^14 pieces for 100
  * nodes. The bounds on the worst draw are the measured values, rounded up, so that they cannot become worse.
  */
+@Tag("long")
+@Tag("busy")
 class RingGaugesTest {
     private static final int DRAWS = 40;
 

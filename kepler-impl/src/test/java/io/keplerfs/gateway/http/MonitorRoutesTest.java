@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Events, copies of files and names of downloads, on whole nodes. */
 @Timeout(120)
+@Tag("long")
 class MonitorRoutesTest {
     private static final int CHUNK_BYTES = 1 << 20;
 

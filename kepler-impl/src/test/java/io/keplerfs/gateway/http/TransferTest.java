@@ -23,9 +23,11 @@ import okhttp3.RequestBody;
 import okhttp3.Response;
 import okio.BufferedSink;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests large bodies: memory limits, back-pressure, and failures in the middle. */
+@Tag("long")
 class TransferTest {
     private static final int FIFTY_MEGABYTES = 50 << 20;
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tells what happens to single files when two clusters become one. */
 @Tag("long")
+@Tag("busy")
 class ClusterMergeStoriesTest {
     private static final byte[] CONTENT = {1, 2, 3};
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tells what happens to versions and settings when two clusters become one. */
 @Tag("long")
+@Tag("busy")
 class VersionMergeTest {
 
     private static final Notes HELD =

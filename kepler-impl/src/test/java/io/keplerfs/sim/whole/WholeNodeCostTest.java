@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the messages of all kinds, and the rows that nodes read, when a node starts or joins. Timers are those of real nodes. */
 @Tag("long")
+@Tag("busy")
 class WholeNodeCostTest {
     private static final Duration WATCHED = Duration.ofSeconds(90);
 

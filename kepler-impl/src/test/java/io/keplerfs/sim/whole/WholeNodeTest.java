@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * events.
  */
 @Tag("long")
+@Tag("busy")
 class WholeNodeTest {
     private static final long SEEDS = Seeds.count(3);
     private static final long SEED = Long.getLong("seed", -1);

@@ -31,9 +31,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what one owner imports from another, rule by rule. */
+@Tag("busy")
 class DigestComparisonTest {
     private static final NodeId WRITER = new NodeId(new UUID(0, 9));
     private static final int ONE_CELL = DigestCell.of(key(0)).number();
@@ -240,6 +242,7 @@ class DigestComparisonTest {
     }
 
     @Test
+    @Tag("long")
     void manyRowsOfOneCellComeInSeveralAnswers() {
         int rows = DigestMessages.MAX_ITEMS + 500;
         List<RegisterKey> keys = new ArrayList<>();

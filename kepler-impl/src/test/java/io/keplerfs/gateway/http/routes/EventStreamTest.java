@@ -13,11 +13,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The event stream as a connection: its limits, slow listeners and its end. */
 @Timeout(60)
+@Tag("long")
 class EventStreamTest {
     /** More than the buffers of both sockets take. */
     private static final String FLOOD = "x".repeat(12 << 20);

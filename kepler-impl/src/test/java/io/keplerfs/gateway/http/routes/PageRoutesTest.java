@@ -10,8 +10,10 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import okhttp3.Request;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class PageRoutesTest {
     @Test
     void aBrowserGetsThePageAndEveryAssetThatItNames() throws IOException {
