@@ -33,6 +33,7 @@ import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -118,6 +119,7 @@ class PowerCutTest {
         try (DiskStore store = open()) {
             store.metadata().checkpoint();
             ChunkId chunk = DiskFixture.stored(store, new byte[] {1});
+            removeEmptyChunkFolders();
             disk.beforeEachStep(step -> cutThePower(random.nextInt(3) == 0));
             for (int call = 1; call <= calls; call++) {
                 List<String> before = dump(store);
@@ -129,6 +131,17 @@ class PowerCutTest {
             assertThat(LogFile.number(segments(root()).get(0)))
                     .as("the cleaner has worked")
                     .isGreaterThan(1);
+        }
+    }
+
+    /** The run stores no further chunk, and each cut would copy and delete 255 empty folders. */
+    private void removeEmptyChunkFolders() throws IOException {
+        try (DirectoryStream<Path> folders = Files.newDirectoryStream(root().resolve("chunks"), "??")) {
+            for (Path folder : folders) {
+                if (folder.toFile().list().length == 0) {
+                    Files.delete(folder);
+                }
+            }
         }
     }
 
