@@ -67,6 +67,8 @@ final class Chromium extends WebSocketListener implements AutoCloseable {
                 "--disable-component-update",
                 "--disable-dev-shm-usage",
                 "--disable-sync",
+                // These hidden pages of the address bar would take two thirds of the start.
+                "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup",
                 "--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile,

@@ -2,8 +2,11 @@ package io.keplerfs.cli.processes;
 
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.daemon.FreePorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +52,7 @@ final class ClassArchive {
                     .until(() -> record(home, "command.txt", Map.of(), "mb", "files", "--url", node.url())
                                     .waitFor()
                             == 0);
+            useFiles(node);
         } finally {
             running.destroy();
             running.onExit().join();
@@ -60,6 +64,22 @@ final class ClassArchive {
                 .map(line -> line.replaceFirst(" id: .*", ""))
                 .distinct()
                 .toList();
+    }
+
+    /** Lets the node load the classes that most tests need. */
+    private static void useFiles(Daemon node) throws IOException {
+        try (KeplerCluster cluster = node.connect()) {
+            Bucket bucket = cluster.bucket("files");
+            for (int sizeBytes : List.of(1, 300_000)) {
+                bucket.put("file", new byte[sizeBytes]);
+                try (InputStream content = bucket.open("file")) {
+                    content.readAllBytes();
+                }
+            }
+            bucket.list("").forEach(file -> {});
+            bucket.delete("file");
+            cluster.status();
+        }
     }
 
     private static Process record(Path home, String list, Map<String, String> settings, String... arguments)

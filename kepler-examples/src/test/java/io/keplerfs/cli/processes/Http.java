@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.cli.content.SeededStream;
-import io.keplerfs.cli.content.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpClient;
@@ -14,6 +13,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.function.Supplier;
 
 /** Makes the documented HTTP calls, without using code of the gateway. */
@@ -22,6 +22,7 @@ final class Http {
     static final Duration AT_ONCE = Duration.ofSeconds(10);
 
     private static final Duration PATIENT = Duration.ofMinutes(5);
+    private static final int BLOCK_BYTES = 64 * 1024;
 
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -106,9 +107,25 @@ final class Http {
             assertThat(answer.statusCode())
                     .as("%s through %s", keyAndQuery, daemon.label())
                     .isEqualTo(200);
-            assertThat(Sha256.of(content))
-                    .as("SHA-256 of %s through %s", keyAndQuery, daemon.label())
-                    .isEqualTo(Sha256.of(new SeededStream(seed, sizeBytes)));
+            assertThat(mismatch(content, new SeededStream(seed, sizeBytes)))
+                    .as("first difference in %s through %s", keyAndQuery, daemon.label())
+                    .isEqualTo(-1);
+        }
+    }
+
+    /** Returns the offset of the first difference, or -1 if both streams have the same bytes. */
+    private static long mismatch(InputStream one, InputStream other) throws IOException {
+        byte[] ones = new byte[BLOCK_BYTES];
+        byte[] others = new byte[BLOCK_BYTES];
+        for (long offset = 0; ; offset += BLOCK_BYTES) {
+            int count = one.readNBytes(ones, 0, BLOCK_BYTES);
+            int index = Arrays.mismatch(ones, 0, count, others, 0, other.readNBytes(others, 0, BLOCK_BYTES));
+            if (index >= 0) {
+                return offset + index;
+            }
+            if (count < BLOCK_BYTES) {
+                return -1;
+            }
         }
     }
 }
