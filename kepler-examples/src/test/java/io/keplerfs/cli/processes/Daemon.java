@@ -22,8 +22,24 @@ final class Daemon implements AutoCloseable {
     static final Path JAR = Path.of("target", "kepler.jar").toAbsolutePath();
     private static final long PATIENCE_SECONDS = Daemons.PATIENCE.toSeconds();
 
+    /** Most of these processes live for seconds, so the second compiler would cost more than it gains. */
+    static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
+
+    /** Lets the second compiler work on hashes and ciphers alone. It needs no profiles for them. */
+    private static final List<String> FAST_CRYPTO = List.of(
+            "-XX:TieredStopAtLevel=4",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:CompilerDirectivesFile="
+                    + Path.of("src/test/resources/c2-for-crypto.json").toAbsolutePath(),
+            "-XX:-C1ProfileBranches",
+            "-XX:-C1ProfileCalls",
+            "-XX:-C1ProfileCheckcasts",
+            "-XX:-C1ProfileInlinedCalls",
+            "-XX:-C1ProfileVirtualCalls");
+
     private final Map<String, String> settings = new LinkedHashMap<>();
     private final Path home;
+    private List<String> jvmOptions = List.of();
     private Optional<Process> process = Optional.empty();
 
     /**
@@ -42,6 +58,12 @@ final class Daemon implements AutoCloseable {
 
     Daemon with(String variable, String value) {
         settings.put(variable, value);
+        return this;
+    }
+
+    /** Halves the cost of large files, but makes the start and small requests dearer. */
+    Daemon withFastCrypto() {
+        jvmOptions = FAST_CRYPTO;
         return this;
     }
 
@@ -92,7 +114,7 @@ final class Daemon implements AutoCloseable {
     /** Starts the process if it is not running. */
     Daemon start() throws IOException {
         if (!isRunning()) {
-            process = Optional.of(launch(List.of("node", "--exit-with-stdin"), settings, logFile()));
+            process = Optional.of(launch(jvmOptions, List.of("node", "--exit-with-stdin"), settings, logFile()));
         }
         return this;
     }
@@ -177,17 +199,21 @@ final class Daemon implements AutoCloseable {
 
     /** Runs the jar with these settings. From the environment of this process it gets only the path. */
     static Process launch(List<String> arguments, Map<String, String> environment, Path log) throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of(ClassArchive.option(), "-Xlog:cds*=off", "-jar", JAR.toString()));
+        return launch(List.of(), arguments, environment, log);
+    }
+
+    private static Process launch(
+            List<String> jvmOptions, List<String> arguments, Map<String, String> environment, Path log)
+            throws IOException {
+        List<String> command = new ArrayList<>(jvmOptions);
+        command.addAll(List.of(ClassArchive.option(), "-Xlog:cds*=off", "-jar", JAR.toString()));
         command.addAll(arguments);
         return java(command, environment, log);
     }
 
     static Process java(List<String> arguments, Map<String, String> environment, Path log) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        // Most of these processes live for seconds, so the second compiler would cost more than it gains.
-        List<String> command =
-                new ArrayList<>(List.of(java, "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+        List<String> command = new ArrayList<>(List.of(java, "-Xmx256m", FIRST_COMPILER_ONLY, "-XX:+UseSerialGC"));
         command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));

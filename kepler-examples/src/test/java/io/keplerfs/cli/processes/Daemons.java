@@ -56,11 +56,22 @@ final class Daemons implements AutoCloseable {
         for (int i = 0; i < zones.size(); i++) {
             daemons.all.get(i).with("ZONE", zones.get(i));
         }
+        return daemons.startOrClose();
+    }
+
+    /** Starts three nodes for a test that moves hundreds of megabytes. */
+    static Daemons forLargeFiles(Path home) throws IOException {
+        Daemons daemons = prepare(home, 3, Map.of());
+        daemons.all.forEach(Daemon::withFastCrypto);
+        return daemons.startOrClose();
+    }
+
+    private Daemons startOrClose() throws IOException {
         try {
-            daemons.startAll();
-            return daemons;
+            startAll();
+            return this;
         } catch (IOException | RuntimeException | AssertionError failure) {
-            daemons.close();
+            close();
             throw failure;
         }
     }

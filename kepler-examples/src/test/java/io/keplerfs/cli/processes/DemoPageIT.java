@@ -43,7 +43,7 @@ class DemoPageIT {
                         "--stay",
                         "--dir",
                         home.resolve("demo").toString()),
-                Map.of(),
+                FOR_DOCS ? Map.of() : cheapNodes(),
                 log);
         try (Browser browser = new Browser(List.of())) {
             await().atMost(Daemons.PATIENCE)
@@ -70,6 +70,13 @@ class DemoPageIT {
             demo.descendants().forEach(ProcessHandle::destroyForcibly);
             demo.destroyForcibly().waitFor();
         }
+    }
+
+    /** The nodes of the demo inherit its environment. */
+    private static Map<String, String> cheapNodes() throws IOException {
+        return Map.of(
+                "JAVA_TOOL_OPTIONS",
+                "%s -XX:+UseSerialGC \"%s\"".formatted(Daemon.FIRST_COMPILER_ONLY, ClassArchive.option()));
     }
 
     private static void awaitNewPoints(Browser browser, int points) {

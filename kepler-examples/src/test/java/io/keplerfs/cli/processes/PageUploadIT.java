@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Uploads of the browser page survive a node that dies or freezes, and a reload. */
 @Tag("long")
 class PageUploadIT {
-    private static final long LARGE_BYTES = 300_000_000;
-    private static final int PARTS = 18;
+    private static final long LARGE_BYTES = 200_000_000;
+    private static final int PARTS = 12;
     private static final Pattern PART = Pattern.compile("&part=(\\d+)");
 
     @TempDir
@@ -46,7 +46,7 @@ class PageUploadIT {
     @BeforeEach
     void start() throws Exception {
         ToolCheck.program("chromium");
-        nodes = Daemons.start(home);
+        nodes = Daemons.forLargeFiles(home);
         new Http().createBucket(nodes.a(), "sky-survey");
         browser = new Browser(nodes.all());
         browser.devTools.on("Network.requestWillBeSent", event -> {
@@ -144,7 +144,7 @@ class PageUploadIT {
         Path file = seeded("jupiter.ser", 1, LARGE_BYTES);
         Path lookAlike =
                 Files.setLastModifiedTime(seeded("jupiter.ser", 2, LARGE_BYTES), Files.getLastModifiedTime(file));
-        holdBackPartsFrom(13);
+        holdBackPartsFrom(9);
         browser.drop(file);
         awaitPercent(60);
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class PartsIT {
     private static final String BUCKET = "large";
-    private static final long BYTES = 300_000_000;
+    private static final long BYTES = 200_000_000;
 
     @TempDir
     private Path home;
@@ -34,7 +34,7 @@ class PartsIT {
 
     @BeforeEach
     void start() throws Exception {
-        daemons = Daemons.start(home);
+        daemons = Daemons.forLargeFiles(home);
         http.createBucket(daemons.a(), BUCKET);
         file = home.resolve("disk.img");
         Files.copy(new SeededStream(1, BYTES), file);
@@ -45,8 +45,8 @@ class PartsIT {
         daemons.close();
     }
 
-    /** Starts {@code kepler put}, and returns when the cluster has a third of the file. */
-    private Process putAThird(Bucket bucket) throws IOException {
+    /** Starts {@code kepler put}, and returns when the cluster has a quarter of the file. */
+    private Process putAQuarter(Bucket bucket) throws IOException {
         Process put = Daemon.launch(
                 List.of(
                         "put",
@@ -59,7 +59,7 @@ class PartsIT {
         Awaitility.await()
                 .atMost(Daemons.PATIENCE)
                 .failFast(() -> !put.isAlive())
-                .until(() -> storedParts(bucket) >= 6);
+                .until(() -> storedParts(bucket) >= 3);
         return put;
     }
 
@@ -74,7 +74,7 @@ class PartsIT {
     @Test
     void aPutGoesOnThroughAnotherNode() throws Exception {
         try (KeplerCluster cluster = daemons.c().connect()) {
-            Process put = putAThird(cluster.bucket(BUCKET));
+            Process put = putAQuarter(cluster.bucket(BUCKET));
 
             daemons.a().kill();
 
@@ -88,13 +88,13 @@ class PartsIT {
     @Test
     void aPutIsResumedAfterSenderAndAllNodesWereKilled() throws Exception {
         try (KeplerCluster cluster = daemons.c().connect()) {
-            putAThird(cluster.bucket(BUCKET)).destroyForcibly().waitFor();
+            putAQuarter(cluster.bucket(BUCKET)).destroyForcibly().waitFor();
         }
         for (Daemon node : daemons.all()) {
             node.kill();
         }
         daemons.startAll();
-        assertThat(kepler("uploads", BUCKET)).contains("disk.img", "of 300");
+        assertThat(kepler("uploads", BUCKET)).contains("disk.img", "of 200");
 
         kepler("put", "--resume", file.toString(), BUCKET);
         kepler("mv", BUCKET + "/disk.img", BUCKET + "/old/");

@@ -132,6 +132,7 @@ class SiegeIT {
         try (Daemon node = new Daemon("node-a", home, FreePorts.next(), 0, 0)
                         .with("HTTP_TLS_CERT", home.resolve("cert").toString())
                         .with("HTTP_TLS_KEY", home.resolve("key").toString())
+                        .withFastCrypto()
                         .start();
                 Siege siege = new Siege(node, tls.getSocketFactory())) {
             await().atMost(Daemons.PATIENCE)

@@ -49,7 +49,7 @@ class ThreeDaemonsIT {
 
     @BeforeAll
     static void oneCluster() throws Exception {
-        daemons = Daemons.start(home);
+        daemons = Daemons.forLargeFiles(home);
         new Http().createBucket(daemons.a(), BUCKET);
     }
 
