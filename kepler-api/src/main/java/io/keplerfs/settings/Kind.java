@@ -46,7 +46,7 @@ public record Kind<T>(
         String rule = low == 0
                 ? "it must not be negative"
                 : "at least " + low + (low == 1 ? " s is needed" : " s are needed");
-        return seconds(low, TEN_YEARS_S).checkedBy(require(time -> time.getSeconds() >= low, rule));
+        return seconds(low, TEN_YEARS_S).checkedBy(require(time -> time.toSeconds() >= low, rule));
     }
 
     static Kind<Boolean> either(String yes, String no) {
@@ -59,7 +59,10 @@ public record Kind<T>(
         List<String> words = Stream.of(constants)
                 .map(one -> one.name().toLowerCase(Locale.ROOT))
                 .toList();
-        return of(type, text -> constants[indexOf(text, words)], value -> words.get(value.ordinal()));
+        return of(
+                type,
+                text -> constants[indexOf(text, words)],
+                value -> value.name().toLowerCase(Locale.ROOT));
     }
 
     /** Replaces the check. */
