@@ -335,7 +335,6 @@ final class NodeStartup {
                 ? Path.of(System.getProperty("java.io.tmpdir"))
                 : options.dataDirectory().resolve("tmp");
         return new NodeContext.Limits(
-                chunk,
                 options.inlineLimitBytes(),
                 new ChunkBufferPool(chunk, buffers, temporary),
                 new Semaphore(buffers),

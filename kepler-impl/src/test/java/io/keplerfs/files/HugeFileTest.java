@@ -128,7 +128,6 @@ class HugeFileTest {
     private static NodeContext withLargeChunks(NodeContext node, VirtualCluster cluster) {
         NodeContext.Limits small = node.limits();
         NodeContext.Limits large = new NodeContext.Limits(
-                CHUNK,
                 small.inlineLimitBytes(),
                 new ChunkBufferPool(CHUNK, 8, VirtualNode.TEMPORARY),
                 small.readPermits(),

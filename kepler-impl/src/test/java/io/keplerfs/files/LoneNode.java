@@ -43,7 +43,6 @@ public final class LoneNode {
                 queue,
                 new NodeContext.Workers(loop::execute, loop::execute, loop::execute),
                 new NodeContext.Limits(
-                        VirtualNode.CHUNK,
                         10,
                         new ChunkBufferPool(VirtualNode.CHUNK, 1, VirtualNode.TEMPORARY),
                         new Semaphore(1),

@@ -160,7 +160,6 @@ public final class VirtualNode {
                     new NodeContext.Workers(
                             process::execute, read -> process.schedule(readDelay, read), process::execute),
                     new NodeContext.Limits(
-                            CHUNK,
                             10,
                             new ChunkBufferPool(CHUNK, 64, TEMPORARY),
                             new Semaphore(64),

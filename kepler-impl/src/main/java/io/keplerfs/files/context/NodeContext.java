@@ -50,7 +50,6 @@ public record NodeContext(
     /**
      * Sizes and retention times.
      *
-     * @param chunkSizeBytes size of the chunks that files are cut into
      * @param inlineLimitBytes largest file that is stored within its manifest
      * @param uploadBuffers chunk buffers of all uploads
      * @param readPermits one permit per chunk that readers hold in memory
@@ -62,7 +61,6 @@ public record NodeContext(
      * @param cursorLife time for which the cursor of a change feed can be used
      */
     public record Limits(
-            int chunkSizeBytes,
             int inlineLimitBytes,
             ChunkBufferPool uploadBuffers,
             Semaphore readPermits,

@@ -136,7 +136,6 @@ final class WholeNode {
         Membership membership = world.membership().of(loop);
         NodeContext.Workers workers = new NodeContext.Workers(loop::execute, loop::execute, loop::execute);
         NodeContext.Limits limits = new NodeContext.Limits(
-                CHUNK,
                 INLINE,
                 new ChunkBufferPool(CHUNK, BUFFERS, Path.of(System.getProperty("java.io.tmpdir"))),
                 new Semaphore(BUFFERS),
