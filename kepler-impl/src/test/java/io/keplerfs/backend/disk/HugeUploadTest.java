@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that other writes of a node go on while it confirms and releases the references of a file of a terabyte. */
 @Tag("long")
-@Tag("busy")
 class HugeUploadTest {
     private static final int TERABYTE = 250_000;
     private static final VersionId UPLOAD = new VersionId(new UUID(1, 1));
