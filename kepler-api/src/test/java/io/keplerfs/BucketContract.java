@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,7 @@ public abstract class BucketContract extends VersionsContract {
     }
 
     @Test
+    @Tag("long")
     void aLargeFileIsNotReadIntoMemory() throws Exception {
         bucket.put("movie", zeros(Bucket.MAX_GET_BYTES + 1L));
 
@@ -156,6 +158,7 @@ public abstract class BucketContract extends VersionsContract {
     }
 
     @Test
+    @Tag("long")
     void manyAsyncPutsOfArraysWaitForTheirTurn() {
         byte[] content = Arrays.copyOf(large, 20_000);
 
@@ -202,6 +205,7 @@ public abstract class BucketContract extends VersionsContract {
     }
 
     @Test
+    @Tag("long")
     void aLocalFileThatDoesNotTellItsLengthIsReadToItsEnd() throws Exception {
         Path kernel = Path.of("/proc/version");
         assumeThat(kernel).as("a file of the kernel").exists();

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -212,6 +213,7 @@ public abstract class JoinContract {
     }
 
     @Test
+    @Tag("long")
     void aLocalFileGoesOnWithItsOwnUploadAndLeavesOthersAlone(@TempDir Path directory) throws IOException {
         int part = 16 << 20;
         byte[] content = random(part + 3);

@@ -32,9 +32,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Follows the chunks of copies and joined files through collection and repair, under virtual time. */
+@Tag("long")
+@Tag("busy")
 class JoinLifeCycleTest {
     private final VirtualCluster cluster = new VirtualCluster(3);
 

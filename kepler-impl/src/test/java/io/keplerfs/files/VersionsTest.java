@@ -52,6 +52,7 @@ import org.junit.jupiter.api.Test;
 
 /** Calls everything that versions, notes, holds and settings offer. Runs whole nodes under virtual time. */
 @Tag("busy")
+@Tag("long")
 class VersionsTest {
 
     private static final PutOptions PLAIN = PutOptions.defaults();
@@ -466,7 +467,6 @@ class VersionsTest {
     }
 
     @Test
-    @Tag("long")
     void aThousandWritesOfOneKeyAtOnceAreAllKept() {
         bucket.set(Versioning.ON);
         long now = cluster.node(1).process.time().millis();

@@ -38,9 +38,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the outbox with H2. {@code -Doutbox.url=jdbc:…} takes another database whose driver is on the class path. */
+@Tag("long")
 class KeplerOutboxTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static KeplerNode node;

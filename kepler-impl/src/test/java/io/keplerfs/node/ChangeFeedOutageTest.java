@@ -9,10 +9,12 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.junit.KeplerTest;
 import io.keplerfs.junit.KeplerTestCluster;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A subscription outlives an outage, but not its node. */
 @KeplerTest
+@Tag("long")
 class ChangeFeedOutageTest {
     @Test
     void aFeedWaitsForTheClusterAndEndsWithItsNode(KeplerTestCluster cluster) throws Exception {

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** As many uploads as a node has buffers stop in the middle of a chunk. */
+@Tag("long")
 class SlowStreamTest {
     private static final int CHUNK = 256 << 10;
     /** The most buffers that a node has, and the most streams that its workers read. */

@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the rule of docs/operating/deploying.md#when-a-pod-is-ready with real nodes. */
+@Tag("long")
 class NewPodReadinessTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -14,9 +14,11 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the commands against a real node. */
+@Tag("long")
 class AccessCommandTest {
     private static final String SECRET = "correct horse battery staple";
 

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the command against a real node on loopback. */
+@Tag("long")
 class KeysCommandTest {
     private static final String OLD = Keyring.fingerprint("the old secret of the cluster");
     private static final String NEW = Keyring.fingerprint("the new secret of the cluster");

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +67,7 @@ class ThreeDaemonsIT {
     }
 
     @Test
+    @Tag("long")
     void aBigFileComesBackBitForBitWhileOthersReadAndWrite() throws Exception {
         long bytes = Long.getLong("kepler.it.bigfile.mb", 100) * 1_000_000;
         AtomicBoolean done = new AtomicBoolean();
@@ -133,6 +135,7 @@ class ThreeDaemonsIT {
     }
 
     @Test
+    @Tag("long")
     void manySmallFilesByManyClientsAreAllListedAndEqual() throws Exception {
         http.createBucket(daemons.a(), "many");
         byClients(number ->

@@ -34,6 +34,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts today's nodes on the data directories of three nodes of commit 5b92dcc, which were killed in 2020. They must keep
  * every promise and finish the work that was left. {@code MakeCluster.java} beside the directories shows what was written.
  */
+@Tag("long")
 class OldClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -29,11 +29,13 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the membership on real sockets of this machine. */
 @Timeout(value = 3, threadMode = Timeout.ThreadMode.SEPARATE_THREAD, unit = java.util.concurrent.TimeUnit.MINUTES)
+@Tag("long")
 class SwimMembershipTest {
     private static final Optional<UUID> ONE = Optional.of(new UUID(1, 1));
     private static final Optional<UUID> OTHER = Optional.of(new UUID(2, 2));

@@ -20,9 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests each limit that keeps one client from stopping others. {@code SiegeIT} attacks a real process. */
+@Tag("long")
 class BoundsTest {
     private static final String LIVE = "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n";
     private static final Timeouts TIMEOUTS = Timeouts.defaults().withDrain(Duration.ZERO);

@@ -19,9 +19,11 @@ import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** No request takes more memory or time than its limits allow. */
+@Tag("long")
 class RequestLimitsTest {
     private static S3Answer delete(S3Client client, String bucket, String object, int times) {
         return client.post(bucket + "?delete")

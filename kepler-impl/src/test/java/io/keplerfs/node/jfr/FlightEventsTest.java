@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class FlightEventsTest {
     @TempDir
     private Path directory;
@@ -75,7 +76,6 @@ class FlightEventsTest {
     }
 
     @Test
-    @Tag("long")
     void aRecordingHasOnlyTheEventsThatItAsksFor() throws Exception {
         assertThat(record("Get"))
                 .extracting(event -> event.getEventType().getName())
@@ -83,7 +83,6 @@ class FlightEventsTest {
     }
 
     @Test
-    @Tag("long")
     void nodesRunOnAJvmWithoutTheRecorder() throws Exception {
         assertThat(loadedClasses("--limit-modules", "java.sql,java.naming,jdk.management,jdk.unsupported"))
                 .contains("io.keplerfs.node.jfr.FlightEvents")
@@ -91,7 +90,6 @@ class FlightEventsTest {
     }
 
     @Test
-    @Tag("long")
     void withoutARecordingNoEventClassIsLoaded() throws Exception {
         assertThat(loadedClasses())
                 .contains("jdk.jfr.FlightRecorder")

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.gateway.http.GatewayFixture.Answer;
 import io.keplerfs.gateway.http.RealGateways;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class BrowserGuardTest {
     private static final String FILE = "/v1/files/box/file";
 
