@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Lets only one store use a data directory. An operating system lock on the file {@code lock} ends with its process. The file's
@@ -21,9 +21,13 @@ public final class DirectoryLock implements Closeable {
 
     /**
      * POSIX drops all locks that a process has on a file when the process closes any descriptor of it. So a second store of
-     * this JVM must be refused before it opens the file, which needs this static map.
+     * this JVM must be refused before it opens the file. A system property with this prefix names the holder of each directory,
+     * because all class loaders share these.
      */
-    private static final Map<Path, String> HELD_IN_THIS_JVM = new ConcurrentHashMap<>();
+    private static final String HELD_IN_THIS_JVM = "io.keplerfs.holder.of.";
+
+    /** Channels that must stay open, because a holder in this JVM has set no property. The garbage collector would close them. */
+    private static final Queue<FileChannel> NEVER_CLOSED = new ConcurrentLinkedQueue<>();
 
     private final Path realDirectory;
     private final FileChannel channel;
@@ -38,14 +42,14 @@ public final class DirectoryLock implements Closeable {
         Path real = directory.toRealPath();
         String holder = "process " + ProcessHandle.current().pid() + " (" + label + ", since "
                 + Instant.ofEpochMilli(nowMillis) + ")";
-        String other = HELD_IN_THIS_JVM.putIfAbsent(real, holder);
+        Object other = System.getProperties().putIfAbsent(HELD_IN_THIS_JVM + real, holder);
         if (other != null) {
-            throw inUse(directory, other);
+            throw inUse(directory, other.toString());
         }
         try {
             return new DirectoryLock(real, lockFile(directory, holder));
         } catch (IOException | RuntimeException | Error failed) {
-            HELD_IN_THIS_JVM.remove(real);
+            System.clearProperty(HELD_IN_THIS_JVM + real);
             throw failed;
         }
     }
@@ -61,6 +65,7 @@ public final class DirectoryLock implements Closeable {
             }
         } catch (OverlappingFileLockException heldByAnotherClassLoader) {
             // The channel stays open, because closing it would release the other holder's lock.
+            NEVER_CLOSED.add(channel);
             throw inUse(directory, "another class loader of this process");
         } catch (IOException failed) {
             channel.close();
@@ -82,7 +87,7 @@ public final class DirectoryLock implements Closeable {
         try (channel) {
             channel.truncate(0);
         } finally {
-            HELD_IN_THIS_JVM.remove(realDirectory);
+            System.clearProperty(HELD_IN_THIS_JVM + realDirectory);
         }
     }
 }
