@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends one request to the gateways in turn until one of them answers. Confined to the calling thread.
  *
- * <p>The call tries the next gateway if nothing was changed (no connection, 503, 507) or if the request is repeatable, as long as
+ * <p>The call tries the next gateway if nothing was changed (no connection, 503 or 507 of a gateway) or if the request is repeatable, as long as
  * its body can be sent again. Each gateway is tried once. If an open connection broke, it is tried once more, because the
  * connection may have been an old one.
  *
@@ -103,11 +103,21 @@ final class FailoverCall<T> {
 
     /** Handles an error response. Returns if another gateway can be tried. */
     private void refused(Attempt attempt, Response response) throws KeplerException {
+        boolean fromGateway = ProblemResponse.isFromGateway(response);
         KeplerException refusal = ProblemResponse.of(request, attempt.gateway(), response);
         if (response.code() == UNAVAILABLE) {
             selector.failed(attempt.gateway(), "status 503");
         } else {
             selector.answered(attempt.gateway());
+        }
+        if (!fromGateway
+                && request.write().isPresent()
+                && attempt.mayHaveArrived()
+                && refusal instanceof UnavailableException) {
+            // A proxy may have passed the write on, and then have lost the response.
+            mayHaveHappened = true;
+            moveOnOrThrow(refusal, true, request.repeatable() && request.canSendAgain());
+            return;
         }
         boolean anotherMaySucceed = refusal instanceof UnavailableException
                 && (response.code() == UNAVAILABLE

@@ -45,6 +45,16 @@ record ProblemResponse(String type, String detail) {
         }
     }
 
+    /** Whether KeplerFS has written this error, and no proxy. Leaves the body unread. */
+    static boolean isFromGateway(Response response) {
+        try {
+            return isProblem(response)
+                    && response.peekBody(MAX_PROBLEM_BYTES).string().contains("\"urn:keplerfs:problem:");
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
     /** Describes a status that came without a text. */
     private static String meaning(int status) {
         return switch (status) {

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.client.GatewaysOnLoopback.ETAG;
 import static io.keplerfs.client.GatewaysOnLoopback.head;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
@@ -29,6 +30,8 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which calls move on to another gateway, and how they fail if none is left. */
 class FailOverTest {
@@ -254,6 +257,40 @@ class FailOverTest {
     @Test
     void noWriteIsRepeatedWhileANodeWouldTakeTheFirstAttemptForNew() {
         assertThat(FailoverCall.REPEATED_AFTER).isGreaterThanOrEqualTo(Registers.NEW.multipliedBy(2));
+    }
+
+    /** Envoy answers 503 when it loses the node after it has sent the request. */
+    @ParameterizedTest
+    @CsvSource({"503, text/plain", "503, application/problem+json", "408, text/plain", "404, text/html"})
+    void onlyAGatewayCanSayThatAWriteHasChangedNothing(int status, String contentType) throws Exception {
+        gateways.a().enqueue(ofProxy(status, contentType));
+        gateways.b().enqueue(problem(503, "unavailable", "no quorum").build());
+
+        assertThatThrownBy(() -> gateways.reports()
+                        .put("q3", new byte[5], PutOptions.defaults().retryOf(VersionId.parse(ETAG))))
+                .isInstanceOf(IndeterminateException.class);
+        assertThat(request(gateways.b()).getHeaders().get("X-Kepler-Version-Id"))
+                .isEqualTo(ETAG);
+    }
+
+    @Test
+    void aWriteThatCannotBeRepeatedEndsAtTheErrorOfAProxy() {
+        gateways.a()
+                .enqueue(
+                        ofProxy(503, "text/plain").newBuilder().add100Continue().build());
+        gateways.b().enqueue(stored().add100Continue().build());
+
+        assertThatThrownBy(() -> gateways.reports().put("q3", new ByteArrayInputStream(new byte[5])))
+                .isInstanceOf(IndeterminateException.class);
+        assertThat(gateways.b().getRequestCount()).isZero();
+    }
+
+    private static MockResponse ofProxy(int status, String contentType) {
+        return new MockResponse.Builder()
+                .code(status)
+                .addHeader("Content-Type", contentType)
+                .body("{\"type\":\"about:blank\"}")
+                .build();
     }
 
     @Test
