@@ -103,17 +103,14 @@ final class FailoverCall<T> {
 
     /** Handles an error response. Returns if another gateway can be tried. */
     private void refused(Attempt attempt, Response response) throws KeplerException {
-        boolean fromGateway = ProblemResponse.isFromGateway(response);
+        boolean proxyAnsweredWrite = request.write().isPresent() && !ProblemResponse.isFromGateway(response);
         KeplerException refusal = ProblemResponse.of(request, attempt.gateway(), response);
         if (response.code() == UNAVAILABLE) {
             selector.failed(attempt.gateway(), "status 503");
         } else {
             selector.answered(attempt.gateway());
         }
-        if (!fromGateway
-                && request.write().isPresent()
-                && attempt.mayHaveArrived()
-                && refusal instanceof UnavailableException) {
+        if (proxyAnsweredWrite && attempt.mayHaveArrived() && refusal instanceof UnavailableException) {
             // A proxy may have passed the write on, and then have lost the response.
             mayHaveHappened = true;
             moveOnOrThrow(refusal, true, request.repeatable() && request.canSendAgain());
