@@ -7,8 +7,8 @@ import io.keplerfs.gateway.s3.bucket.AccessSettings;
 import io.keplerfs.gateway.s3.bucket.BucketLifecycle;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.bucket.Buckets;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.multipart.MultipartCompletion;
 import io.keplerfs.gateway.s3.multipart.MultipartUploads;
 import io.keplerfs.gateway.s3.multipart.PartWrite;
@@ -66,7 +66,7 @@ final class Handlers {
             // Encryption
             case GET_BUCKET_ENCRYPTION -> get(call, BucketDocument.ENCRYPTION);
             case PUT_BUCKET_ENCRYPTION -> Buckets.putEncryption(call);
-            case DELETE_BUCKET_ENCRYPTION -> BucketChanges.delete(call, BucketDocument.ENCRYPTION);
+            case DELETE_BUCKET_ENCRYPTION -> SettingsUpdate.delete(call, BucketDocument.ENCRYPTION);
 
             // Forms
             case POST_OBJECT -> FormUpload.serve(call);
@@ -78,29 +78,29 @@ final class Handlers {
             case PUT_OBJECT_ACL -> Acls.putOfObject(call);
             case GET_BUCKET_POLICY -> get(call, BucketDocument.POLICY);
             case PUT_BUCKET_POLICY -> AccessSettings.putPolicy(call);
-            case DELETE_BUCKET_POLICY -> BucketChanges.delete(call, BucketDocument.POLICY);
+            case DELETE_BUCKET_POLICY -> SettingsUpdate.delete(call, BucketDocument.POLICY);
             case GET_BUCKET_POLICY_STATUS -> AccessSettings.policyStatus(call);
             case GET_PUBLIC_ACCESS_BLOCK -> get(call, BucketDocument.PUBLIC_ACCESS_BLOCK);
             case PUT_PUBLIC_ACCESS_BLOCK -> AccessSettings.putPublicAccessBlock(call);
-            case DELETE_PUBLIC_ACCESS_BLOCK -> BucketChanges.delete(call, BucketDocument.PUBLIC_ACCESS_BLOCK);
+            case DELETE_PUBLIC_ACCESS_BLOCK -> SettingsUpdate.delete(call, BucketDocument.PUBLIC_ACCESS_BLOCK);
             case GET_BUCKET_OWNERSHIP_CONTROLS -> get(call, BucketDocument.OWNERSHIP);
             case PUT_BUCKET_OWNERSHIP_CONTROLS -> AccessSettings.putOwnership(call);
-            case DELETE_BUCKET_OWNERSHIP_CONTROLS -> BucketChanges.delete(call, BucketDocument.OWNERSHIP);
+            case DELETE_BUCKET_OWNERSHIP_CONTROLS -> SettingsUpdate.delete(call, BucketDocument.OWNERSHIP);
 
             // Browsers
             case GET_BUCKET_CORS -> get(call, BucketDocument.CORS);
             case PUT_BUCKET_CORS -> Cors.put(call);
-            case DELETE_BUCKET_CORS -> BucketChanges.delete(call, BucketDocument.CORS);
+            case DELETE_BUCKET_CORS -> SettingsUpdate.delete(call, BucketDocument.CORS);
             case PREFLIGHT -> Cors.preflight(call);
             case GET_BUCKET_WEBSITE -> get(call, BucketDocument.WEBSITE);
             case PUT_BUCKET_WEBSITE -> WebsiteVisit.configure(call);
-            case DELETE_BUCKET_WEBSITE -> BucketChanges.delete(call, BucketDocument.WEBSITE);
+            case DELETE_BUCKET_WEBSITE -> SettingsUpdate.delete(call, BucketDocument.WEBSITE);
             case WEBSITE -> WebsiteVisit.serve(call);
 
             // Tags, locks and lifecycle
             case GET_BUCKET_TAGGING -> get(call, BucketDocument.TAGGING);
             case PUT_BUCKET_TAGGING -> Tagging.putOfBucket(call);
-            case DELETE_BUCKET_TAGGING -> BucketChanges.delete(call, BucketDocument.TAGGING);
+            case DELETE_BUCKET_TAGGING -> SettingsUpdate.delete(call, BucketDocument.TAGGING);
             case GET_OBJECT_TAGGING -> Tagging.get(call);
             case PUT_OBJECT_TAGGING -> Tagging.put(call);
             case DELETE_OBJECT_TAGGING -> Tagging.delete(call);
@@ -112,7 +112,7 @@ final class Handlers {
             case PUT_OBJECT_LEGAL_HOLD -> ObjectLock.putLegalHold(call);
             case GET_BUCKET_LIFECYCLE -> BucketLifecycle.get(call);
             case PUT_BUCKET_LIFECYCLE -> BucketLifecycle.put(call);
-            case DELETE_BUCKET_LIFECYCLE -> BucketChanges.delete(call, BucketDocument.LIFECYCLE);
+            case DELETE_BUCKET_LIFECYCLE -> SettingsUpdate.delete(call, BucketDocument.LIFECYCLE);
 
             // What KeplerFS does not have
             case GET_BUCKET_ACCELERATE -> call.answer(Xml.of("AccelerateConfiguration"));

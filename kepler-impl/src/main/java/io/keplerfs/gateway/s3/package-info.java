@@ -9,7 +9,7 @@
  * browsers:  Cors → CorsRules, WebsiteVisit → Website
  * body:      RequestBody → BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
- * buckets:   Buckets, BucketVersioning, ObjectListing;  BucketChanges → BucketDocument (all settings that are documents)
+ * buckets:   Buckets, BucketVersioning, ObjectListing;  SettingsUpdate → BucketDocument (all settings that are documents)
  * read:      ObjectName → ObjectRead (ObjectConditions, ObjectPart), ObjectAttributes
  * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
  * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing

@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.browser;
 
 import io.keplerfs.BucketInfo;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -23,7 +23,7 @@ public final class Cors {
     private Cors() {}
 
     public static void put(Call call) {
-        BucketChanges.put(call, BucketDocument.CORS, sent -> {
+        SettingsUpdate.put(call, BucketDocument.CORS, sent -> {
             CorsRules.parse(sent);
             return sent;
         });

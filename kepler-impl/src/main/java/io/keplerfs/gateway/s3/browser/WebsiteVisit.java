@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.wire.PercentEncoding;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.object.ObjectName;
 import io.keplerfs.gateway.s3.object.ObjectRead;
 import io.keplerfs.gateway.s3.permission.Permissions;
@@ -34,7 +34,7 @@ public record WebsiteVisit(Call call, Website site) {
             List.of("Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since");
 
     public static void configure(Call call) {
-        BucketChanges.put(call, BucketDocument.WEBSITE, sent -> {
+        SettingsUpdate.put(call, BucketDocument.WEBSITE, sent -> {
             Website.parse(sent);
             return sent;
         });

@@ -3,8 +3,8 @@ package io.keplerfs.gateway.s3.bucket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Utf8;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
 import io.keplerfs.gateway.s3.permission.ObjectOwnership;
 import io.keplerfs.gateway.s3.permission.PublicAccessBlock;
@@ -31,7 +31,7 @@ public final class AccessSettings {
         call.body().bytes(bytes -> {
             String text = policyText(bytes);
             boolean isPublic = parse(bucket, text).isPublic();
-            BucketChanges.apply(
+            SettingsUpdate.apply(
                     call,
                     settings -> {
                         if (isPublic
@@ -70,7 +70,7 @@ public final class AccessSettings {
     }
 
     public static void putPublicAccessBlock(Call call) {
-        BucketChanges.put(
+        SettingsUpdate.put(
                 call,
                 BucketDocument.PUBLIC_ACCESS_BLOCK,
                 sent -> PublicAccessBlock.parse(sent).toXml());
@@ -79,7 +79,7 @@ public final class AccessSettings {
     public static void putOwnership(Call call) {
         call.body().xml("OwnershipControls", sent -> {
             ObjectOwnership ownership = ObjectOwnership.parse(sent);
-            BucketChanges.apply(
+            SettingsUpdate.apply(
                     call,
                     settings -> {
                         BucketAccess access = BucketAccess.of(call.request().bucket(), settings);

@@ -3,8 +3,8 @@ package io.keplerfs.gateway.s3.bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.base.wire.PercentEncoding;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.web.message.HttpDate;
 import io.keplerfs.gateway.web.message.Reply;
@@ -31,7 +31,7 @@ public final class BucketLifecycle {
     }
 
     public static void put(Call call) {
-        BucketChanges.put(call, BucketDocument.LIFECYCLE, Lifecycle::checked);
+        SettingsUpdate.put(call, BucketDocument.LIFECYCLE, Lifecycle::checked);
     }
 
     /** Adds the header of a write, or of a read that names no version. */

@@ -3,8 +3,8 @@ package io.keplerfs.gateway.s3.bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
@@ -42,7 +42,7 @@ public final class BucketVersioning {
                 case "Suspended" -> Versioning.SUSPENDED;
                 default -> throw S3Error.MALFORMED_XML.because("Status must be Enabled or Suspended");
             };
-            BucketChanges.apply(call, settings -> change(settings, wanted), Replies.ok());
+            SettingsUpdate.apply(call, settings -> change(settings, wanted), Replies.ok());
         });
     }
 

@@ -7,8 +7,8 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.encryption.BucketEncryption;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
 import io.keplerfs.gateway.s3.permission.Permissions;
@@ -105,7 +105,7 @@ public final class Buckets {
 
     /** Serves PutBucketEncryption. A key that this node lacks is refused now, and not with each put. */
     public static void putEncryption(Call call) {
-        BucketChanges.put(call, BucketDocument.ENCRYPTION, document -> {
+        SettingsUpdate.put(call, BucketDocument.ENCRYPTION, document -> {
             BucketEncryption.parse(document).key(call.context().encryptionKeys);
             return document;
         });

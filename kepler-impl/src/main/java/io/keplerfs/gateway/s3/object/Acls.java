@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.Notes;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
 import io.keplerfs.gateway.s3.permission.Acl;
 import io.keplerfs.gateway.s3.permission.AclReader;
@@ -27,7 +27,7 @@ public final class Acls {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
         call.body().bytes(document -> {
             Acl acl = new AclReader(owner, owner, call.context().users()).fromHeadersOr(document, call.request());
-            BucketChanges.apply(
+            SettingsUpdate.apply(
                     call,
                     settings -> {
                         BucketAccess.of(call.request().bucket(), settings).checkNew(acl);

@@ -4,8 +4,8 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
@@ -48,7 +48,7 @@ public final class ObjectLock {
                     .with(DefaultRetention.of(document)
                             .map(DefaultRetention::toRule)
                             .orElse(null));
-            BucketChanges.apply(
+            SettingsUpdate.apply(
                     call,
                     settings -> BucketDocument.OBJECT_LOCK.set(locked(settings), checked.toString()),
                     Replies.ok());

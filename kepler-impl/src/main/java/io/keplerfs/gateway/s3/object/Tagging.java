@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.Notes;
-import io.keplerfs.gateway.s3.call.BucketChanges;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.gateway.s3.protocol.Operation;
@@ -15,7 +15,7 @@ public final class Tagging {
     private Tagging() {}
 
     public static void putOfBucket(Call call) {
-        BucketChanges.put(
+        SettingsUpdate.put(
                 call,
                 BucketDocument.TAGGING,
                 document -> Tags.of(document, Tags.MAX_OF_BUCKET).toXml());

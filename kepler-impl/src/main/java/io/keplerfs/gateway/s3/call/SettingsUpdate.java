@@ -10,8 +10,8 @@ import io.keplerfs.gateway.web.message.Reply;
 import java.util.function.UnaryOperator;
 
 /** Changes the settings of a bucket for a call. */
-public final class BucketChanges {
-    private BucketChanges() {}
+public final class SettingsUpdate {
+    private SettingsUpdate() {}
 
     /**
      * Changes the settings of the bucket, and then answers.
