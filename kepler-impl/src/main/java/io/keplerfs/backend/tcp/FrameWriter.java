@@ -3,6 +3,7 @@ package io.keplerfs.backend.tcp;
 import io.keplerfs.spi.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.GatheringByteChannel;
 import java.nio.channels.WritableByteChannel;
 
 /**
@@ -42,9 +43,10 @@ final class FrameWriter {
 
     private void put(ByteBuffer source) throws IOException {
         while (source.hasRemaining()) {
-            if (buffer.position() == 0 && source.remaining() >= BUFFER_BYTES) {
+            if (source.remaining() >= BUFFER_BYTES
+                    && (buffer.position() == 0 || channel instanceof GatheringByteChannel)) {
                 int length = Math.min(source.remaining(), FrameReader.SLICE_BYTES);
-                write(source.slice(source.position(), length));
+                flushWith(source.slice(source.position(), length));
                 source.position(source.position() + length);
             } else {
                 int length = Math.min(source.remaining(), buffer.remaining());
@@ -55,6 +57,18 @@ final class FrameWriter {
                 }
             }
         }
+    }
+
+    /** One system call for both wakes the peer only once. */
+    private void flushWith(ByteBuffer slice) throws IOException {
+        if (buffer.position() > 0 && channel instanceof GatheringByteChannel socket) {
+            if (socket.write(new ByteBuffer[] {buffer.flip(), slice}) > 0) {
+                sent.run();
+            }
+            buffer.compact();
+        }
+        flush();
+        write(slice);
     }
 
     private void write(ByteBuffer bytes) throws IOException {

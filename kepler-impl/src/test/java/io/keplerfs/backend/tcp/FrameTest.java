@@ -13,6 +13,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
+import java.nio.channels.GatheringByteChannel;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -61,6 +62,63 @@ class FrameTest {
             assertThat(Arrays.equals(read, body)).isTrue();
         }
         assertThat(reader.next()).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000000, 1", "40000, 2", "7, 10004"})
+    void aSocketGetsALargeHeadTogetherWithItsHeader(int takenAtOnce, int writes) throws Exception {
+        Message message = message(random(70_000), new byte[0]);
+        writer.add(FrameHeader.Type.REQUEST, 1, message);
+        writer.flush();
+        CountingSocket socket = new CountingSocket(takenAtOnce);
+        FrameWriter gathering = new FrameWriter(socket, () -> {});
+
+        gathering.add(FrameHeader.Type.REQUEST, 1, message);
+        gathering.flush();
+
+        assertThat(socket.written.toByteArray()).isEqualTo(wire.toByteArray());
+        assertThat(socket.writes).isEqualTo(writes);
+    }
+
+    /** Takes a limited number of bytes in each write. */
+    private static final class CountingSocket implements GatheringByteChannel {
+        private final ByteArrayOutputStream written = new ByteArrayOutputStream();
+        private final int takenAtOnce;
+        private int writes;
+
+        CountingSocket(int takenAtOnce) {
+            this.takenAtOnce = takenAtOnce;
+        }
+
+        @Override
+        public long write(ByteBuffer[] sources, int offset, int length) {
+            writes++;
+            int taken = 0;
+            for (ByteBuffer source : Arrays.copyOfRange(sources, offset, offset + length)) {
+                for (; taken < takenAtOnce && source.hasRemaining(); taken++) {
+                    written.write(source.get());
+                }
+            }
+            return taken;
+        }
+
+        @Override
+        public long write(ByteBuffer[] sources) {
+            return write(sources, 0, sources.length);
+        }
+
+        @Override
+        public int write(ByteBuffer source) {
+            return (int) write(new ByteBuffer[] {source});
+        }
+
+        @Override
+        public boolean isOpen() {
+            return true;
+        }
+
+        @Override
+        public void close() {}
     }
 
     @Test
