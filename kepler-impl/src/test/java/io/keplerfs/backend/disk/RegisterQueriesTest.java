@@ -90,6 +90,18 @@ class RegisterQueriesTest {
     }
 
     @Test
+    void largeValuesOfNewRegistersPushNoOtherValueOutOfTheCache() {
+        put(store, row(0, 5, "in use"));
+        for (int i = 1; i <= 40; i++) {
+            put(store, row(i, 5, text("medium", 64 << 10)));
+        }
+
+        assertThat(isAnsweredByTheCaller(0, true)).isTrue();
+        assertThat(isAnsweredByTheCaller(40, true)).isFalse();
+        assertThat(isAnsweredByTheCaller(40, true)).isTrue();
+    }
+
+    @Test
     void theCallerAnswersWithTheSummaryOfALargeValue() throws IOException {
         for (int ballot = 5; ballot <= 6; ballot++) {
             RegisterRow large = row(1, ballot, text(ballot + " is too long for the cache", 200_000));

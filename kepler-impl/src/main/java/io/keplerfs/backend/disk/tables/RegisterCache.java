@@ -127,6 +127,14 @@ public final class RegisterCache {
         putValue(stored);
     }
 
+    /** As {@link #put}, for a register that had no row. A large value would push out many others, and may never be read. */
+    void putNew(Stored stored) {
+        putRow(stored);
+        if (stored.row().value().length <= LARGE_VALUE_BYTES) {
+            putValue(stored);
+        }
+    }
+
     void putRow(Stored stored) {
         RegisterKey key = stored.row().key();
         if (stored.span().isNone() && stored.row().value().length > 0) {

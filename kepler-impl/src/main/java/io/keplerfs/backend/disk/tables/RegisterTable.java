@@ -220,7 +220,11 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         if (before.exists() && DigestCell.counts(row) != DigestCell.counts(before.row())) {
             change("UPDATE files SET cell = ?4" + THIS_KEY, key, counted);
         }
-        cache.put(new Stored(row, span, true));
+        if (before.exists()) {
+            cache.put(new Stored(row, span, true));
+        } else {
+            cache.putNew(new Stored(row, span, true));
+        }
     }
 
     /** Appends the value to the log once more, if the row still points to this place. */
