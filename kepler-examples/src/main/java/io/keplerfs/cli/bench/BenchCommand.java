@@ -32,11 +32,12 @@ import picocli.CommandLine.Spec;
 /** Measures stores and compares them: {@code kepler bench}. */
 @Command(
         name = "bench",
-        description = "Measures the speed and the cost of puts, gets, listings and deletes, and compares stores.",
+        description =
+                "Measures the speed and the cost of puts, gets, copies, listings and deletes, and compares stores.",
         footer = {
             "",
             "A workload is a file size such as 100B, 4KiB, 1MB or 1GB, and any of these settings:",
-            "  ops=put,get,list,delete  the steps of a run. Default: all",
+            "  ops=put,get,...          the steps of a run: put, get, copy, list, delete. Default: all but copy",
             "  clients=N  listers=N     concurrent requests, and concurrent listings. Default: 1",
             "  time=5s  warmup=20s      duration of each step in a run, and in the warm-up",
             "  files=N                  write exactly N files in a run, however long it takes",

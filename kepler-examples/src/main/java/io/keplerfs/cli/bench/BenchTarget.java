@@ -150,7 +150,9 @@ final class BenchTarget {
         try (servers) {
             if (!servers.isOwn()) {
                 for (FileSet files : fileSets) {
-                    delete(files);
+                    for (FileSet each : files.withCopies()) {
+                        delete(each);
+                    }
                 }
                 if (createdBucket) {
                     call("delete the bucket", Client::deleteBucket);

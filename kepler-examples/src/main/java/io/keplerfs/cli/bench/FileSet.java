@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The numbered files of one run on one target, and the requests for them. They have a random prefix of their own. Their names
@@ -31,6 +32,8 @@ final class FileSet {
 
     /** Files whose put or delete failed. They may or may not exist. */
     private final Set<Long> uncertain = ConcurrentHashMap.newKeySet();
+
+    private @Nullable FileSet copies;
 
     FileSet(long sizeBytes, int keys) {
         this.keys = keys;
@@ -54,13 +57,23 @@ final class FileSet {
         return uncertain.stream().map(this::nameOf).distinct().map(this::file).toList();
     }
 
+    /** This set, and that of its copies. Those have another prefix, so listings and deletes meet none of them. */
+    List<FileSet> withCopies() {
+        return copies == null ? List.of(this) : List.of(this, copies);
+    }
+
     /** Returns the request that one client repeats. */
     Load.Request request(Operation operation, Consistency consistency) {
         return switch (operation) {
-            case PUT -> (client, number) -> write(client, operation, puts.getAndIncrement());
-            case GET -> (client, number) -> get(client, number, consistency);
+            case PUT -> (client, number) -> write(puts, file -> put(client, file));
+            case GET ->
+                (client, number) -> {
+                    client.get(storedFile(number), consistency);
+                    return 1;
+                };
+            case COPY -> copyRequest();
             case LIST -> new Listing(consistency);
-            case DELETE -> (client, number) -> write(client, operation, deletes.getAndIncrement());
+            case DELETE -> (client, number) -> write(deletes, client::delete);
         };
     }
 
@@ -76,17 +89,32 @@ final class FileSet {
         return keys == 0 ? number : number % keys;
     }
 
-    private int write(Client client, Operation operation, long number) throws IOException {
+    private Load.Request copyRequest() {
+        FileSet targets = copies == null ? new FileSet(sizeBytes, 0) : copies;
+        copies = targets;
+        return (client, number) -> {
+            BenchFile source = storedFile(number);
+            return targets.write(targets.puts, target -> client.copy(source.key(), target.key()));
+        };
+    }
+
+    private void put(Client client, BenchFile file) throws IOException {
+        if (keys > 0) {
+            file.seeds().put(Content.firstWord(file.seed()), file.seed());
+        }
+        client.put(file);
+    }
+
+    @FunctionalInterface
+    private interface Write {
+        void of(BenchFile file) throws IOException;
+    }
+
+    /** Writes the file with the next of these numbers. */
+    private int write(AtomicLong numbers, Write write) throws IOException {
+        long number = numbers.getAndIncrement();
         try {
-            BenchFile file = file(number);
-            if (operation == Operation.PUT) {
-                if (keys > 0) {
-                    file.seeds().put(Content.firstWord(file.seed()), file.seed());
-                }
-                client.put(file);
-            } else {
-                client.delete(file);
-            }
+            write.of(file(number));
             return 1;
         } catch (IOException | RuntimeException failure) {
             uncertain.add(number);
@@ -94,7 +122,8 @@ final class FileSet {
         }
     }
 
-    private int get(Client client, long request, Consistency consistency) throws IOException {
+    /** A random file whose put has succeeded. */
+    private BenchFile storedFile(long request) throws IOException {
         long count = puts.get();
         if (uncertain.size() == count) {
             throw new IOException("no put has succeeded, so there is nothing to read");
@@ -103,8 +132,7 @@ final class FileSet {
         while (uncertain.contains(number)) {
             number = (number + 1) % count;
         }
-        client.get(file(number), consistency);
-        return 1;
+        return file(number);
     }
 
     /** Lists all files again and again, one page for each request. It checks the order and the number of the names. */

@@ -6,6 +6,7 @@ import java.util.Locale;
 enum Operation {
     PUT,
     GET,
+    COPY,
     LIST,
     DELETE;
 
@@ -14,7 +15,7 @@ enum Operation {
     }
 
     boolean writes() {
-        return this == PUT || this == DELETE;
+        return this == PUT || this == COPY || this == DELETE;
     }
 
     boolean movesContent() {

@@ -78,10 +78,10 @@ record Workload(
     private static List<Operation> operations(Description line) {
         List<String> words = line.list("ops").stream().map(Words::keyword).toList();
         List<Operation> chosen = Stream.of(Operation.values())
-                .filter(operation -> words.isEmpty() || words.contains(operation.word()))
+                .filter(operation -> words.isEmpty() ? operation != Operation.COPY : words.contains(operation.word()))
                 .toList();
         if (chosen.size() < words.size()) {
-            throw line.invalid("ops takes put, get, list and delete, each at most once");
+            throw line.invalid("ops takes put, get, copy, list and delete, each at most once");
         }
         return chosen;
     }

@@ -85,6 +85,24 @@ class BenchTest {
     }
 
     @Test
+    void copiesStayOutOfListingsAndAreDeletedAtTheEnd() {
+        Terminal.Result result = bench("1kB ops=copy,list files=2 rate=1000 time=3ms warmup=0s");
+
+        assertThat(result.exitCode()).as(result.toString()).isZero();
+        assertThat(s3.copies).hasValue(3);
+        assertThat(s3.stored).isEmpty();
+    }
+
+    @Test
+    void aCopyThatFailsBehindItsStatusIsAnError() {
+        s3.copyAnswer = "<Error><Code>InternalError</Code></Error>";
+
+        assertThat(bench("1kB ops=copy files=1 rate=1000 time=1ms warmup=0s").out())
+                .contains("the copy failed: InternalError");
+        assertThat(s3.stored).isEmpty();
+    }
+
+    @Test
     void aListingFollowsItsPages() {
         AtomicInteger names = new AtomicInteger();
         s3.onList = keys -> {
@@ -228,7 +246,7 @@ class BenchTest {
                 "-w=1B clients=0",
                 "-w=1B client=1",
                 "-w=1B ops=get",
-                "-w=1B ops=put,copy",
+                "-w=1B ops=put,move",
                 "-w=1B time=5",
                 "-w=7B keys=1",
                 "-w=1B time=0s",

@@ -30,6 +30,9 @@ final class FakeS3 implements AutoCloseable {
     /** This many puts of files take effect and are answered with 503. */
     final AtomicInteger failingPuts = new AtomicInteger();
 
+    final AtomicInteger copies = new AtomicInteger();
+    volatile String copyAnswer = "<CopyObjectResult/>";
+
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
     FakeS3() throws IOException {
@@ -46,7 +49,14 @@ final class FakeS3 implements AutoCloseable {
         String path = exchange.getRequestURI().getPath();
         String query = exchange.getRequestURI().getQuery();
         byte[] body = exchange.getRequestBody().readAllBytes();
-        switch (exchange.getRequestMethod()) {
+        String source = exchange.getRequestHeaders().getFirst("x-amz-copy-source");
+        switch (source == null ? exchange.getRequestMethod() : "COPY") {
+            case "COPY" -> {
+                stored.put(path, stored.get(source));
+                copies.incrementAndGet();
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody().write(copyAnswer.getBytes(UTF_8));
+            }
             case "PUT" -> {
                 stored.put(path, body);
                 exchange.sendResponseHeaders(body.length > 0 && failingPuts.getAndDecrement() > 0 ? 503 : 200, -1);

@@ -40,7 +40,7 @@ class BenchIT {
                 "--settle=0s",
                 "--dir=" + home.resolve("work"),
                 "--json-file=" + json,
-                "-w=5MB ops=put,get,delete files=2 time=1ms warmup=0s",
+                "-w=5MB ops=put,get,copy,delete files=2 time=1ms warmup=0s",
                 "-w=100B ops=get,list files=1001 clients=16 consistency=local rate=100 time=30ms warmup=0s",
                 "-t=local nodes=2 jar=" + Daemon.JAR + " jvm=-XX:TieredStopAtLevel=1 -Xlog:gc:"
                         + home.resolve("gc.log"),
@@ -76,7 +76,7 @@ class BenchIT {
                 "--runs=1",
                 "--settle=0s",
                 "--dir=" + home.resolve("work"),
-                "-w=100kB files=2 time=1ms warmup=0s",
+                "-w=100kB ops=put,get,copy,list,delete files=2 time=1ms warmup=0s",
                 "-t=local nodes=1 api=s3,http jvm=-XX:TieredStopAtLevel=1");
 
         assertThat(outcome.exitCode()).as(outcome.output()).isZero();

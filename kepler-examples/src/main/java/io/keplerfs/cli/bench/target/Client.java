@@ -27,6 +27,9 @@ public interface Client extends Closeable {
     /** Reads the file, and fails unless every byte is right. */
     void get(BenchFile file, Consistency consistency) throws IOException;
 
+    /** Lets the server copy a file within the bucket. */
+    void copy(String from, String to) throws IOException;
+
     /** Returns the first page if {@code next} is empty. */
     Page list(String prefix, String next, Consistency consistency) throws IOException;
 

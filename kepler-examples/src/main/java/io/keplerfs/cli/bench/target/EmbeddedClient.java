@@ -7,6 +7,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -57,6 +58,11 @@ public final class EmbeddedClient implements Client {
             }
             Content.verifySize(file, position);
         }
+    }
+
+    @Override
+    public void copy(String from, String to) throws IOException {
+        bucket.copy(from, to, PutOptions.defaults());
     }
 
     @Override

@@ -16,12 +16,22 @@ interface HttpApi {
 
     String filePath(String key, Consistency consistency);
 
+    /**
+     * The request for a copy.
+     *
+     * @param body JSON in ASCII, or empty
+     * @param copySource the header x-amz-copy-source, or empty
+     */
+    record Copy(String method, String path, String body, String copySource) {}
+
+    Copy copy(String from, String to);
+
     String listPath(String prefix, String next, Consistency consistency);
 
     Client.Page parsePage(String body);
 
-    /** Returns the headers that authenticate a request, each with its line end. */
-    String authenticate(String method, String host, String pathAndQuery);
+    /** Returns the headers that authenticate a request, each with its line end. A {@link Copy#copySource} is among them. */
+    String authenticate(String method, String host, String pathAndQuery, String copySource);
 
     /** Encodes the value of a query parameter as RFC 3986 and Signature Version 4 demand. */
     static String encode(String value) {

@@ -30,6 +30,15 @@ final class NativeApi implements HttpApi {
     }
 
     @Override
+    public Copy copy(String from, String to) {
+        return new Copy("POST", "/v1/copies", "{\"from\":[" + file(from) + "],\"to\":" + file(to) + "}", "");
+    }
+
+    private String file(String key) {
+        return "{\"bucket\":\"" + bucket + "\",\"key\":\"" + key + "\"}";
+    }
+
+    @Override
     public String listPath(String prefix, String next, Consistency consistency) {
         return "/v1/files/" + bucket + "?consistency=" + consistency.word() + "&prefix=" + HttpApi.encode(prefix)
                 + (next.isEmpty() ? "" : "&after=" + HttpApi.encode(next));
@@ -42,7 +51,7 @@ final class NativeApi implements HttpApi {
     }
 
     @Override
-    public String authenticate(String method, String host, String pathAndQuery) {
+    public String authenticate(String method, String host, String pathAndQuery, String copySource) {
         return authorization;
     }
 }

@@ -59,6 +59,21 @@ final class RemoteClient implements Client {
     }
 
     @Override
+    public void copy(String from, String to) throws IOException {
+        HttpApi.Copy copy = api.copy(from, to);
+        byte[] body = copy.body().getBytes(UTF_8);
+        String headers = (body.length == 0 ? "" : "Content-Type: application/json\r\n") + "Content-Length: "
+                + body.length + "\r\n";
+        HttpConnection connection = connection();
+        connection.send(head(copy.method(), copy.path(), headers, copy.copySource()), ByteBuffer.wrap(body));
+        // S3 may send the status 200 before it knows the result.
+        String answer = connection.receiveText();
+        if (answer.contains("<Error>")) {
+            throw new IOException("the copy failed: " + String.join("", HttpApi.between(answer, "<Code>", '<')));
+        }
+    }
+
+    @Override
     public Page list(String prefix, String next, Consistency consistency) throws IOException {
         return api.parsePage(getText(api.listPath(prefix, next, consistency)));
     }
@@ -74,18 +89,18 @@ final class RemoteClient implements Client {
 
     private HttpConnection request(String method, String path) throws IOException {
         HttpConnection connection = connection();
-        connection.send(head(method, path, ""));
+        connection.send(head(method, path, "", ""));
         return connection;
     }
 
     private ByteBuffer putHead(String path, long sizeBytes) {
-        return head("PUT", path, "Content-Type: application/octet-stream\r\nContent-Length: " + sizeBytes + "\r\n");
+        return head("PUT", path, "Content-Type: application/octet-stream\r\nContent-Length: " + sizeBytes + "\r\n", "");
     }
 
-    private ByteBuffer head(String method, String path, String headers) {
+    private ByteBuffer head(String method, String path, String headers, String copySource) {
         String host = endpoint.url().getRawAuthority();
         String head = method + " " + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers
-                + api.authenticate(method, host, path) + "\r\n";
+                + api.authenticate(method, host, path, copySource) + "\r\n";
         return ByteBuffer.wrap(head.getBytes(ISO_8859_1));
     }
 

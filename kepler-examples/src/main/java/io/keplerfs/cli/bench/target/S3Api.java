@@ -49,6 +49,11 @@ final class S3Api implements HttpApi {
     }
 
     @Override
+    public Copy copy(String from, String to) {
+        return new Copy("PUT", filePath(to, Consistency.QUORUM), "", filePath(from, Consistency.QUORUM));
+    }
+
+    @Override
     public String listPath(String prefix, String next, Consistency consistency) {
         return "/" + bucket + "?" + (next.isEmpty() ? "" : "continuation-token=" + HttpApi.encode(next) + "&")
                 + "list-type=2&max-keys=1000&prefix=" + HttpApi.encode(prefix);
@@ -63,9 +68,9 @@ final class S3Api implements HttpApi {
     }
 
     @Override
-    public String authenticate(String method, String host, String pathAndQuery) {
+    public String authenticate(String method, String host, String pathAndQuery, String copySource) {
         return signature.isEmpty()
-                ? ""
-                : signature.get().headers(method, host, pathAndQuery, PAYLOAD_HASH, Instant.now());
+                ? SignatureV4.copyHeader(copySource).replace("\n", "\r\n")
+                : signature.get().headers(method, host, pathAndQuery, PAYLOAD_HASH, copySource, Instant.now());
     }
 }

@@ -22,7 +22,6 @@ public final class SignatureV4 {
     private final String secret;
     private final String region;
     private final String tokenHeader;
-    private final String signedNames;
     private final MessageDigest sha256;
     private final Mac mac;
     private long second = Long.MIN_VALUE;
@@ -34,7 +33,6 @@ public final class SignatureV4 {
         this.secret = secret;
         this.region = region;
         tokenHeader = sessionToken.isEmpty() ? "" : "x-amz-security-token:" + sessionToken + "\n";
-        signedNames = "host;x-amz-content-sha256;x-amz-date" + (sessionToken.isEmpty() ? "" : ";x-amz-security-token");
         try {
             sha256 = MessageDigest.getInstance("SHA-256");
             mac = Mac.getInstance(HMAC);
@@ -45,11 +43,20 @@ public final class SignatureV4 {
 
     /** Returns the header lines to send. Path and query must be canonical: encoded, and the parameters sorted. */
     public String headers(String method, String host, String pathAndQuery, String payloadHash, Instant now) {
+        return headers(method, host, pathAndQuery, payloadHash, "", now);
+    }
+
+    /** @param copySource empty unless the request is a copy */
+    String headers(
+            String method, String host, String pathAndQuery, String payloadHash, String copySource, Instant now) {
         if (now.getEpochSecond() != second) {
             deriveKey(now);
         }
         String resource = pathAndQuery.indexOf('?') < 0 ? pathAndQuery + "\n" : pathAndQuery.replace('?', '\n');
-        String headers = "x-amz-content-sha256:" + payloadHash + "\nx-amz-date:" + time + "\n" + tokenHeader;
+        String headers = "x-amz-content-sha256:" + payloadHash + "\n" + copyHeader(copySource) + "x-amz-date:" + time
+                + "\n" + tokenHeader;
+        String signedNames = "host;x-amz-content-sha256;" + (copySource.isEmpty() ? "" : "x-amz-copy-source;")
+                + "x-amz-date" + (tokenHeader.isEmpty() ? "" : ";x-amz-security-token");
         String request =
                 method + "\n" + resource + "\nhost:" + host + "\n" + headers + "\n" + signedNames + "\n" + payloadHash;
         String toSign = "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n"
@@ -57,6 +64,10 @@ public final class SignatureV4 {
         return headers.replace("\n", "\r\n") + "Authorization: AWS4-HMAC-SHA256 Credential=" + keyId + "/" + scope
                 + ", SignedHeaders=" + signedNames + ", Signature="
                 + HexFormat.of().formatHex(mac.doFinal(toSign.getBytes(UTF_8))) + "\r\n";
+    }
+
+    static String copyHeader(String copySource) {
+        return copySource.isEmpty() ? "" : "x-amz-copy-source:" + copySource + "\n";
     }
 
     private void deriveKey(Instant now) {
