@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
             "  ops=put,get,...          the steps of a run: put, get, copy, list, delete. Default: all but copy",
             "  clients=N  listers=N     concurrent requests, and concurrent listings. Default: 1",
             "  time=5s  warmup=20s      duration of each step in a run, and in the warm-up",
-            "  files=N                  write exactly N files in a run, however long it takes",
+            "  files=N                  put exactly N files in a run, however long it takes",
             "  keys=N                   the puts of a run share N names, and a get accepts any of their contents",
             "  rate=N                   send N requests a second, and count latency from when each is due",
             "  consistency=local        for gets and listings of KeplerFS",

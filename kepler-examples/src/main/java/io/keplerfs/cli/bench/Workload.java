@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param description the line from which it was read
  * @param sizeBytes size of each file
  * @param operations the steps that are measured, in their order
- * @param clients number of concurrent puts, gets or deletes
+ * @param clients number of concurrent puts, gets, copies or deletes
  * @param listers number of concurrent listings
  * @param files number of files that a run writes. 0 means as many as fit into the time
  * @param keys number of names that the puts of a run share. 0 means a new name for each put
