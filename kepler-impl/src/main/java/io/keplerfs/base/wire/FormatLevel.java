@@ -12,7 +12,7 @@ public enum FormatLevel {
     ONE(1),
 
     /**
-     * Brings:
+     * The formats of release ded580ac. Brings:
      *
      * <ul>
      *   <li>the level in the view, the request {@code LEVEL_PROMISE}, and format 2 of {@code node.json}
@@ -30,13 +30,22 @@ public enum FormatLevel {
      *   <li>the base ballot in {@code ACCEPT}
      * </ul>
      */
-    TWO(2);
+    TWO(2),
+
+    /**
+     * Brings:
+     *
+     * <ul>
+     *   <li>format 3 of {@code node.json}
+     * </ul>
+     */
+    THREE(3);
 
     /** The lowest level at which this release works. */
     public static final FormatLevel OLDEST = ONE;
 
     /** The highest level that this release knows. */
-    public static final FormatLevel NEWEST = TWO;
+    public static final FormatLevel NEWEST = THREE;
 
     private final int number;
 
