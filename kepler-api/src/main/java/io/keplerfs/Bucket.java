@@ -183,7 +183,7 @@ public interface Bucket {
      * {@link #put(String, byte[], PutOptions)}.
      *
      * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others. It keeps its notes too,
-     * but not their hold. If the options have notes, the copy keeps nothing of all this.
+     * but not their hold, and of S3's grants only {@linkplain CopyAccess those that count for the original}. If the options have notes, the copy keeps nothing of all this.
      *
      * @param pieces 1 to {@value #MAX_PIECES} pieces of any buckets
      * @throws NotFoundException if a source does not exist, or lacks the version that its piece names

@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.CopyAccess;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
@@ -24,6 +25,7 @@ final class FolderRestore {
     private final Folder source;
     private final String path;
     private final Instant time;
+    private final CopyAccess access;
 
     /**
      * What the history of one key says.
@@ -53,12 +55,13 @@ final class FolderRestore {
     }
 
     /** @param path the prefix of the source, or that without its slash */
-    FolderRestore(FolderRun run, Folder source, String path, Instant time) {
+    FolderRestore(FolderRun run, Folder source, String path, Instant time, CopyAccess access) {
         this.run = run;
         this.options = run.options();
         this.source = source;
         this.path = path;
         this.time = time;
+        this.access = access;
     }
 
     /** A mistyped path must not pass for one that needs no restore. */
@@ -185,9 +188,11 @@ final class FolderRestore {
     }
 
     /** Notes can change without a new version. */
-    private static boolean isSame(FileInfo wanted, FileInfo current) {
+    private boolean isSame(FileInfo wanted, FileInfo current) {
         return (current.version().equals(wanted.version()) || CopyIds.isCopyOf(current.version(), wanted.version()))
                 && current.sizeBytes() == wanted.sizeBytes()
-                && current.notes().withHold(Hold.NONE).equals(wanted.notes().withHold(Hold.NONE));
+                && current.notes()
+                        .withHold(Hold.NONE)
+                        .equals(access.notesOf(wanted.notes()).withHold(Hold.NONE));
     }
 }

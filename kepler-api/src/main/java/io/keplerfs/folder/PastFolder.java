@@ -1,7 +1,9 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.CopyAccess;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -9,6 +11,7 @@ import io.keplerfs.NotFoundException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The files of a folder as they were at one time, in a bucket that keeps versions. A handle: making one does no I/O. Thread-safe. Calls
@@ -24,6 +27,8 @@ import java.util.Objects;
  * so this is no atomic snapshot of several files.
  */
 public final class PastFolder {
+    private static final BucketSettings OF_NEW_BUCKET = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
+
     private final KeplerCluster cluster;
     private final Folder folder;
     private final String path;
@@ -65,41 +70,44 @@ public final class PastFolder {
 
     /**
      * As {@link #restore}, but writes the same keys in another bucket of the cluster. A missing bucket is created, with versioning on. In
-     * one that keeps no versions, a file fails that would be replaced or deleted. Keys that the source never had are left alone.
+     * one that keeps no versions, a file fails that would be replaced or deleted. Keys that the source never had are left alone. A
+     * restored file has only {@linkplain CopyAccess the grants that count for its original}.
      */
     public FolderReport restoreInto(String bucket, FolderOptions options) throws IOException {
         Folder target = Folder.of(cluster.bucket(bucket), path);
         boolean inPlace = bucket.equals(folder.bucket().name());
         return FolderRun.execute("restore " + this + (inPlace ? "" : " into " + bucket), options, run -> {
-            requireVersions(inPlace);
-            FolderRestore restore = new FolderRestore(run, folder, path, time);
+            BucketInfo source = cluster.bucketInfo(folder.bucket().name());
+            requireVersions(source, inPlace);
+            Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
+            BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
+            CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
+            FolderRestore restore = new FolderRestore(run, folder, path, time, access);
             restore.requireHistory();
             if (inPlace) {
                 restore.inPlace();
+            } else if (present.isPresent()) {
+                restore.into(target, settings.versioning() == Versioning.ON);
             } else {
-                restoreInto(target, restore, options);
+                if (!options.dryRun()) {
+                    cluster.createBucket(bucket, OF_NEW_BUCKET);
+                }
+                restore.intoEmpty(target);
             }
         });
     }
 
-    private void restoreInto(Folder target, FolderRestore restore, FolderOptions options) throws IOException {
-        String bucket = target.bucket().name();
-        Versioning versioning;
+    private Optional<BucketInfo> find(String bucket) throws KeplerException {
         try {
-            versioning = versioningOf(bucket);
+            return Optional.of(cluster.bucketInfo(bucket));
         } catch (NotFoundException missing) {
-            if (!options.dryRun()) {
-                cluster.createBucket(bucket, BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
-            }
-            restore.intoEmpty(target);
-            return;
+            return Optional.empty();
         }
-        restore.into(target, versioning == Versioning.ON);
     }
 
-    private void requireVersions(boolean inPlace) throws KeplerException {
-        String bucket = folder.bucket().name();
-        Versioning versioning = versioningOf(bucket);
+    private static void requireVersions(BucketInfo source, boolean inPlace) throws KeplerException {
+        String bucket = source.name();
+        Versioning versioning = source.settings().versioning();
         if (versioning == Versioning.OFF) {
             throw new InvalidRequestException(
                     "the bucket " + bucket + " keeps no versions, so it has no past to restore."
@@ -109,10 +117,6 @@ public final class PastFolder {
                     "the versioning of the bucket " + bucket + " is suspended, so a restore would"
                             + " replace files for good. Turn it on, or restore into another bucket");
         }
-    }
-
-    private Versioning versioningOf(String bucket) throws KeplerException {
-        return cluster.bucketInfo(bucket).settings().versioning();
     }
 
     /** Such as {@code reports/2026/ as of 2026-03-01T12:00:00Z}. */

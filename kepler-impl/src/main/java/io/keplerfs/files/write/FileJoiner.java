@@ -3,6 +3,7 @@ package io.keplerfs.files.write;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.CopyAccess;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
@@ -77,7 +78,8 @@ public final class FileJoiner {
         }
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), options.timeout())
-                        .thenCompose(source -> copy(bucket, key, source, options, patience))
+                        .thenCompose(source -> describe(bucket, key, source, options)
+                                .thenCompose(described -> copy(bucket, key, source, described, patience)))
                 : joinAll(bucket, key, pieces, options, patience);
         return !options.isRetry()
                 ? written
@@ -182,9 +184,7 @@ public final class FileJoiner {
     }
 
     private CompletableFuture<FileInfo> copy(
-            String bucket, String key, StoredRange source, PutOptions given, Patience patience) {
-        PutOptions options =
-                source.isWhole() && given.notes().equals(Notes.NONE) ? inherit(source.manifest(), given) : given;
+            String bucket, String key, StoredRange source, PutOptions options, Patience patience) {
         try {
             NameRules.checkDescription(options);
         } catch (InvalidRequestException tooLong) {
@@ -199,6 +199,22 @@ public final class FileJoiner {
                                 .thenCompose(
                                         bytes -> putInline(bucket, key, new Manifest.Inline(bytes), options, patience))
                         : write(bucket, key, options, join -> join.copy(source), CommitGate.OPEN, patience));
+    }
+
+    /** The copy of a whole file takes over its description, with those grants that count for the original. */
+    private CompletableFuture<PutOptions> describe(String bucket, String key, StoredRange source, PutOptions given) {
+        if (!source.isWhole() || !given.notes().equals(Notes.NONE)) {
+            return completedFuture(given);
+        }
+        PutOptions options = inherit(source.manifest(), given);
+        if (!CopyAccess.hasGrants(options.notes())) {
+            return completedFuture(options);
+        }
+        FileInfo original = source.manifest().info(source.register(), source.version(), false);
+        return buckets.describe(original.bucket(), given.timeout())
+                .thenCombine(buckets.describe(bucket, given.timeout()), CopyAccess::between)
+                .thenApply(access ->
+                        options.withNotes(access.notesOf(original, key).withHold(Hold.NONE)));
     }
 
     private static PutOptions inherit(Manifest source, PutOptions given) {

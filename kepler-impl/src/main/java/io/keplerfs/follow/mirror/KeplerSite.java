@@ -2,11 +2,13 @@ package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.CopyAccess;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -142,6 +144,9 @@ public final class KeplerSite implements Site {
 
     @Override
     public void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException {
+        if (key.equals(SiteKeys.CLAIM)) {
+            guardGrants(MirrorClaim.read(content).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS));
+        }
         Description file = content.description();
         String own = file.notes().pairs().get(ORIGIN);
         Notes notes = file.notes().with(ORIGIN, origin.toText() + (own == null ? "" : "\n" + own));
@@ -152,6 +157,21 @@ public final class KeplerSite implements Site {
                     new Description(file.contentType(), file.metadata(), notes, file.parts()),
                     bytes,
                     seen);
+        }
+    }
+
+    /** The copies keep the ACLs of their originals for a restore. So this bucket must ignore those that the source ignores. */
+    private void guardGrants(BucketSettings source) throws KeplerException {
+        if (CopyAccess.guarded(source, BucketSettings.DEFAULTS).equals(BucketSettings.DEFAULTS)) {
+            return;
+        }
+        BucketSettings present = cluster.bucketInfo(bucket.name()).settings();
+        try {
+            if (!CopyAccess.guarded(source, present).equals(present)) {
+                cluster.changeBucket(bucket.name(), now -> CopyAccess.guarded(source, now));
+            }
+        } catch (ForbiddenException lacksRights) {
+            // Writing an ACL needs the same rights, so this key cannot make a copy public.
         }
     }
 

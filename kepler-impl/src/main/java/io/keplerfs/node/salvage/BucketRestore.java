@@ -7,6 +7,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.CopyAccess;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
@@ -41,12 +42,14 @@ import java.util.function.UnaryOperator;
  *
  * <p>A version stays unversioned only if it is written while versioning is off. So those that begin a history come first, for all keys.
  *
+ * @param hasSettings false if the record of the bucket is lost, so that the settings are a guess
  * @param losses told of settings that cannot be restored
  */
 record BucketRestore(
         KeplerCluster cluster,
         String name,
         BucketSettings settings,
+        boolean hasSettings,
         Consumer<Result> listener,
         Consumer<String> losses) {
 
@@ -189,9 +192,10 @@ record BucketRestore(
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
         condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
+        Notes kept = CopyAccess.hasGrants(notes) ? access().notesOf(notes) : notes;
         UnaryOperator<PutOptions> described = options -> options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
-                .withNotes(notes);
+                .withNotes(kept);
         List<PartInfo> parts = version.parts();
         try (InputStream content = version.open()) {
             return (parts.isEmpty()
@@ -221,6 +225,14 @@ record BucketRestore(
             upload.abort();
             throw refused;
         }
+    }
+
+    /** A bucket that exists may guard its files less than the salvaged one did. */
+    private CopyAccess access() throws KeplerException {
+        return hasSettings
+                ? CopyAccess.between(
+                        name, settings, name, cluster.bucketInfo(name).settings())
+                : CopyAccess.UNKNOWN_SOURCE;
     }
 
     private Bucket bucket() {

@@ -57,6 +57,9 @@ final class DirectorySalvage implements Salvage {
 
     private final TreeMap<String, BucketSettings> buckets = new TreeMap<>();
 
+    /** Buckets that only their files tell of. */
+    private final Set<String> withoutRecord = new HashSet<>();
+
     /** Buckets in which a file has versions. Their records say so too, unless those are lost. */
     private final Set<String> withVersions = new HashSet<>();
 
@@ -231,6 +234,7 @@ final class DirectorySalvage implements Salvage {
                     inDeletedBuckets.add(key);
                 } else {
                     buckets.put(key.bucket(), BucketSettings.DEFAULTS);
+                    withoutRecord.add(key.bucket());
                 }
             }
         }
@@ -337,7 +341,7 @@ final class DirectorySalvage implements Salvage {
                 unreadable.add("the settings of the bucket " + name + ". It gets versioning, because it has versions");
                 settings = settings.withVersioning(BucketSettings.Versioning.ON);
             }
-            new BucketRestore(cluster, name, settings, listener, unreadable::add)
+            new BucketRestore(cluster, name, settings, !withoutRecord.contains(name), listener, unreadable::add)
                     .run(Iterables.transform(filesOf(name).entrySet(), this::versions));
         }
     }

@@ -1,0 +1,167 @@
+package io.keplerfs;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps the copy of a file from being more public than its original. Immutable.
+ *
+ * <p>The S3 endpoint keeps the owner and the ACL of a file in its {@link Notes}, and the settings of its bucket may take their effect
+ * away. In another bucket they would count again. So a copy gets only the grants that count for the original:
+ *
+ * <ul>
+ *   <li>none and no owner, if the source has the ownership {@code BucketOwnerEnforced}
+ *   <li>none and no owner, if the policy of the source has a {@code Deny} that may not cover the copy
+ *   <li>no public ones, if the source ignores them, or if the target is another bucket that blocks them
+ * </ul>
+ *
+ * <p>{@link Bucket#join} applies this rule. Whoever copies notes in another way calls {@link #notesOf}. The policy and the owner of the
+ * target bucket count for a copy as they do for any other file.
+ */
+public final class CopyAccess {
+    /** For a source whose settings are unknown. No grant can be trusted then. */
+    public static final CopyAccess UNKNOWN_SOURCE = new CopyAccess(Kept.NONE, Kept.NONE);
+
+    private static final String OWNER = "s3.owner";
+    private static final String ACL = "s3.acl";
+    private static final String POLICY = "s3.policy";
+    private static final String OWNERSHIP = "s3.ownership";
+    private static final String BLOCK = "s3.publicAccessBlock";
+
+    private static final String ENFORCED = "BucketOwnerEnforced";
+    private static final String BLOCKS_ACLS = "BlockPublicAcls";
+    private static final String IGNORES_ACLS = "IgnorePublicAcls";
+    private static final List<String> BLOCK_FLAGS =
+            List.of(BLOCKS_ACLS, IGNORES_ACLS, "BlockPublicPolicy", "RestrictPublicBuckets");
+
+    private static final Pattern RESOURCE = Pattern.compile("\"arn:aws:s3:::([^\"]*)\"");
+
+    /** Which grants a copy keeps. */
+    private enum Kept {
+        ALL,
+        OF_USERS,
+        NONE
+    }
+
+    private final Kept underSameKey;
+    private final Kept underOtherKey;
+
+    private CopyAccess(Kept underSameKey, Kept underOtherKey) {
+        this.underSameKey = underSameKey;
+        this.underOtherKey = underOtherKey;
+    }
+
+    /** The rule for copies from one bucket to another, or within one. Both need all their notes, as {@link KeplerCluster#bucketInfo} gives them. */
+    public static CopyAccess between(BucketInfo source, BucketInfo target) {
+        return between(source.name(), source.settings(), target.name(), target.settings());
+    }
+
+    /** As {@link #between(BucketInfo, BucketInfo)}, also for a bucket of another cluster or in a backup. */
+    public static CopyAccess between(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target) {
+        boolean isSameBucket = sourceName.equals(targetName)
+                && List.of(POLICY, OWNERSHIP, BLOCK).stream()
+                        .allMatch(name -> note(source, name).equals(note(target, name)));
+        if (isSameBucket) {
+            return new CopyAccess(
+                    Kept.ALL, mayDeny(source) && mayDependOnKey(sourceName, source) ? Kept.NONE : Kept.ALL);
+        }
+        Kept kept = ignoresAllGrants(source) || mayDeny(source)
+                ? Kept.NONE
+                : isSet(source, IGNORES_ACLS) || isSet(target, BLOCKS_ACLS) ? Kept.OF_USERS : Kept.ALL;
+        return new CopyAccess(kept, kept);
+    }
+
+    /** Whether the notes have an owner or an ACL. Other notes are the same under every rule, so they need no look at the buckets. */
+    public static boolean hasGrants(Notes notes) {
+        return notes.pairs().containsKey(ACL) || notes.pairs().containsKey(OWNER);
+    }
+
+    /** The notes for a copy that has the key of its original. */
+    public Notes notesOf(Notes original) {
+        return keep(underSameKey, original);
+    }
+
+    /** The notes for a copy with this key. */
+    public Notes notesOf(FileInfo original, String key) {
+        return keep(original.key().equals(key) ? underSameKey : underOtherKey, original.notes());
+    }
+
+    private static Notes keep(Kept kept, Notes notes) {
+        return switch (kept) {
+            case ALL -> notes;
+            case NONE -> notes.without(ACL).without(OWNER);
+            case OF_USERS ->
+                Optional.ofNullable(notes.pairs().get(ACL))
+                        .map(CopyAccess::withoutGroups)
+                        .map(acl -> acl.isEmpty() ? notes.without(ACL) : notes.with(ACL, acl))
+                        .orElse(notes);
+        };
+    }
+
+    /** An ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
+    private static String withoutGroups(String acl) {
+        return Arrays.stream(acl.split(","))
+                .filter(grant -> !grant.contains("*"))
+                .collect(Collectors.joining(","));
+    }
+
+    /**
+     * The settings for a bucket whose copies must keep all their notes, as those of a mirror do. They take the effect of each grant
+     * away that does not count at the source. They never open what the target has closed.
+     */
+    public static BucketSettings guarded(BucketSettings source, BucketSettings target) {
+        if (ignoresAllGrants(target)) {
+            return target;
+        } else if (ignoresAllGrants(source) || mayDeny(source)) {
+            return target.withNote(
+                    OWNERSHIP, element("OwnershipControls", element("Rule", element("ObjectOwnership", ENFORCED))));
+        } else if (!isSet(source, IGNORES_ACLS) || isSet(target, IGNORES_ACLS)) {
+            return target;
+        }
+        String flags = BLOCK_FLAGS.stream()
+                .map(flag -> element(flag, flag.equals(IGNORES_ACLS) || isSet(target, flag)))
+                .collect(Collectors.joining());
+        return target.withNote(BLOCK, element("PublicAccessBlockConfiguration", flags));
+    }
+
+    private static String element(String name, Object content) {
+        return "<" + name + ">" + content + "</" + name + ">";
+    }
+
+    private static boolean ignoresAllGrants(BucketSettings bucket) {
+        return note(bucket, OWNERSHIP).contains(ENFORCED);
+    }
+
+    private static boolean isSet(BucketSettings bucket, String flag) {
+        return Pattern.compile("<" + flag + ">\\s*(?i:true)")
+                .matcher(note(bucket, BLOCK))
+                .find();
+    }
+
+    /** In doubt the answer is yes: an escape could hide the word. */
+    private static boolean mayDeny(BucketSettings bucket) {
+        String policy = note(bucket, POLICY);
+        return policy.contains("\"Deny\"") || hasEscapes(policy);
+    }
+
+    /** A policy that names only the bucket and all of its keys, such as one that demands TLS, treats a copy as it treats the original. */
+    private static boolean mayDependOnKey(String name, BucketSettings bucket) {
+        String policy = note(bucket, POLICY);
+        return hasEscapes(policy)
+                || !RESOURCE.matcher(policy)
+                        .results()
+                        .allMatch(resource -> List.of(name, name + "/*").contains(resource.group(1)));
+    }
+
+    private static boolean hasEscapes(String json) {
+        return json.contains("\\u");
+    }
+
+    private static String note(BucketSettings bucket, String name) {
+        return bucket.notes().getOrDefault(name, "");
+    }
+}
