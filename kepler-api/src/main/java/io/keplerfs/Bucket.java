@@ -156,6 +156,8 @@ public interface Bucket {
      * @throws NotFoundException if the source does not exist
      * @throws PreconditionFailedException if the condition in the options does not hold. Also if somebody has replaced or deleted the
      *     source meanwhile: then the copy stays, and the message says so
+     * @throws IndeterminateException also if the copy is written, but the delete is refused or unavailable. The cause tells which.
+     *     {@link PutOptions#retryOf} repeats the move without a second copy
      */
     default FileInfo move(String from, String to, PutOptions options) throws KeplerException {
         FileInfo source = head(from, GetOptions.defaults().withTimeout(options.timeout()));
@@ -173,6 +175,12 @@ public interface Bucket {
             throw new PreconditionFailedException(
                     name() + "/" + to + " is written, but somebody has replaced or deleted " + from + " meanwhile",
                     changed);
+        } catch (UnavailableException | ForbiddenException | IndeterminateException failure) {
+            throw new IndeterminateException(
+                    name() + "/" + to + " is written, but " + from + " may still exist. Its delete failed: "
+                            + failure.getMessage(),
+                    copy.version(),
+                    failure);
         }
         return copy;
     }

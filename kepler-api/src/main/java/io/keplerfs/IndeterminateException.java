@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A write was sent, but too few nodes acknowledged it in time. It may still appear. {@link PutOptions#retryOf} and
  * {@link DeleteOptions#retryOf} with the {@link #version()} of this exception repeat it safely. HTTP status 504.
+ *
+ * <p>A move that has written its target, and cannot delete its source, also ends with this exception.
  */
 public final class IndeterminateException extends KeplerException {
     private final VersionId version;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The condition of a put or delete does not hold: its etag, its fencing token, or that the file is absent. Nothing was
- * changed. HTTP status 412.
+ * changed. HTTP status 412. Only {@link Bucket#move(String, String, PutOptions)} can throw it after a change.
  */
 public final class PreconditionFailedException extends KeplerException {
     private final OptionalLong storedToken;

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The cluster cannot serve the call now: too few nodes answer, a limit is reached, or disks are full. Nothing was
  * changed. Try again after {@link #retryAfter()}. HTTP status 503, or 507 if disks are full.
  *
- * <p>A thread that is interrupted while it waits for a write gets this exception too. The write may then still appear, and
- * the message says so.
+ * <p>Orders to the members are an exception: a change of the view, of the format level or of repair jobs may still take effect. So
+ * are the restores of the package {@code admin}, which keep the files that their listener has heard of. All these are safe to repeat.
  */
 public final class UnavailableException extends KeplerException {
     private static final Duration DEFAULT_RETRY = Duration.ofSeconds(1);

@@ -1,10 +1,14 @@
 package io.keplerfs.folder;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.FileResult.Action;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -131,6 +135,11 @@ final class FolderCopy {
             } catch (PreconditionFailedException changed) {
                 throw new IOException(
                         "the target is written, but somebody has replaced or deleted the source meanwhile", changed);
+            } catch (UnavailableException | ForbiddenException refused) {
+                throw new IndeterminateException(
+                        "the target is written, but the source stays. Its delete failed: " + refused.getMessage(),
+                        VersionId.NONE,
+                        refused);
             }
         }
         return copied;

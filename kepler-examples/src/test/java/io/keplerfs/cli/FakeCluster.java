@@ -136,7 +136,10 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        throw new UnsupportedOperationException();
+        return answer(() -> {
+            files(name);
+            return new BucketInfo(name, Instant.EPOCH);
+        });
     }
 
     @Override

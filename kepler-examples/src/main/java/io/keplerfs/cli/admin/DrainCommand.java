@@ -57,6 +57,7 @@ public final class DrainCommand extends ViewCommand {
         }
         views.drain(id);
         if (wait) {
+            output().changes().add("begun the drain of " + node);
             awaitRemoval(views, id);
         }
     }

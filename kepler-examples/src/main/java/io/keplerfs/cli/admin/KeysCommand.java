@@ -91,8 +91,10 @@ public final class KeysCommand extends ClientCommand {
         ClusterKeys keys = NodeMaintenance.of(cluster).keys();
         if (action.equals("add")) {
             keys.add(environment().readSecret());
+            output.changes().add("added the secret");
         } else if (action.equals("use")) {
             keys.use(fingerprint);
+            output.changes().add("put secret " + fingerprint + " to use");
         }
         // The list comes before a removal, which may end the root key of this command.
         List<ClusterKeys.Key> known = new ArrayList<>(keys.list());

@@ -156,6 +156,7 @@ public final class MirrorCommand extends ClientCommand implements ErrorReport.Wi
     private ExitCode add(Mirrors mirrors, Output output) throws IOException {
         FollowerStatus status = mirrors.add(
                 bucket, target, MirrorOptions.defaults().withDeletes(!noDeletes).withHistory(!noHistory));
+        output.changes().add("added the mirror");
         for (int i = 0; i < SECONDS_TO_WATCH && status.state() == State.STARTING && status.changes() == 0; i++) {
             pause();
             status = named(mirrors).stream().findAny().orElse(status);

@@ -155,6 +155,9 @@ final class MirrorCopyActions {
     }
 
     private void print(MirrorCopy.Finding finding, Output output) {
+        if (finding.outcome() == MirrorCopy.Outcome.RESTORED) {
+            output.changes().add("restored " + finding.key());
+        }
         if (!finding.outcome().needsALook() && finding.outcome() != MirrorCopy.Outcome.LATER) {
             return;
         } else if (!output.json()

@@ -40,7 +40,8 @@ import picocli.CommandLine.Parameters;
             "  kepler rebuild --into http://127.0.0.1:3001 backup/node-a.db backup/chunks",
             "A restore drill, while the real cluster runs:",
             "  kepler rebuild --drill data/drill copy/node-a   then start a node 'drill' in data/drill",
-            "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed."
+            "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed.",
+            "Exit code 4 means that the cluster has some files in another version. The others are restored."
         })
 public final class RebuildCommand implements Callable<Integer> {
     /** The action. Exactly one is required. */
@@ -104,7 +105,14 @@ public final class RebuildCommand implements Callable<Integer> {
                 output.note("start the drill with: kepler node --node-id drill --data-dir " + action.drill);
             } else {
                 try (KeplerCluster cluster = environment.connector().connect(action.into)) {
-                    salvage.restoreInto(cluster, results::add);
+                    salvage.restoreInto(cluster, result -> {
+                        if (result.outcome() == Outcome.RESTORED) {
+                            output.changes()
+                                    .add("restored " + result.file().bucket() + "/"
+                                            + result.file().key());
+                        }
+                        results.add(result);
+                    });
                 }
             }
             Salvage.Summary after = salvage.summary();

@@ -8,6 +8,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClientCommand;
+import io.keplerfs.cli.console.Changes;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
@@ -120,8 +121,13 @@ public final class RepairCommand extends ClientCommand {
     private RepairReport report(ClusterRepair repair, NodeId... ids) throws IOException {
         return switch (action) {
             case status -> repair.status();
-            case throttle -> repair.throttle(rate(), ids);
-            case start, pause, resume -> order(repair, action, jobs(repair), ids);
+            case throttle -> {
+                output().changes().beginOrder();
+                RepairReport report = repair.throttle(rate(), ids);
+                output().changes().add("set the limit");
+                yield report;
+            }
+            case start, pause, resume -> order(repair, action, jobs(repair), output().changes(), ids);
         };
     }
 
@@ -135,9 +141,11 @@ public final class RepairCommand extends ClientCommand {
         return jobs;
     }
 
-    static RepairReport order(ClusterRepair repair, Action action, Set<RepairJob> jobs, NodeId... nodes)
+    static RepairReport order(
+            ClusterRepair repair, Action action, Set<RepairJob> jobs, Changes changes, NodeId... nodes)
             throws IOException {
         RepairReport report = repair.status();
+        changes.beginOrder();
         for (RepairJob one : jobs) {
             report = switch (action) {
                 case start -> repair.start(one, nodes);
@@ -145,6 +153,7 @@ public final class RepairCommand extends ClientCommand {
                 case resume -> repair.resume(one, nodes);
                 case status, throttle -> throw new InvalidRequestException(action + " does not apply to a job");
             };
+            changes.add("told the nodes to " + action + " a job");
         }
         return report;
     }

@@ -68,6 +68,7 @@ public final class ScrubCommand extends ClientCommand {
                         admin.repair(),
                         RepairCommand.Action.valueOf(action.name()),
                         SCRUB,
+                        output.changes(),
                         RepairCommand.ids(admin.views(), nodes));
         ViewStatus view = admin.views().status();
         output.result(

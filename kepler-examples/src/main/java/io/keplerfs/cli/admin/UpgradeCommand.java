@@ -52,6 +52,9 @@ public final class UpgradeCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         ClusterUpgrade upgrade = ClusterAdmin.of(cluster).upgrade();
+        if (!action.equals("status")) {
+            output.changes().beginOrder();
+        }
         UpgradeStatus status = switch (action) {
             case "hold" -> upgrade.hold();
             case "resume" -> upgrade.resume();

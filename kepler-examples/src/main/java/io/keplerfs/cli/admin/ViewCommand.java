@@ -23,7 +23,9 @@ abstract class ViewCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         ClusterViews views = ClusterAdmin.of(cluster).views();
+        output.changes().beginOrder();
         change(views);
+        output.changes().add("changed the members");
         ViewStatus after = views.status();
         output.result(() -> StatusCommand.view(after), () -> JsonShapes.view(after));
         return ExitCode.OK;

@@ -136,15 +136,18 @@ public final class BucketsCommand extends ClientCommand {
         setVersioning(cluster, toSuspend, BucketSettings.Versioning.SUSPENDED, output);
         for (String name : toLimit) {
             show(ClusterAdmin.of(cluster).quotas().set(name, quota()), output);
+            output.changes().add("set the quota of " + name);
         }
         for (String name : toFree) {
             show(ClusterAdmin.of(cluster).quotas().set(name, Quota.NONE), output);
+            output.changes().add("removed the quota of " + name);
         }
         for (String name : toCount) {
             show(ClusterAdmin.of(cluster).quotas().count(name), output);
         }
         for (String name : toDelete) {
             cluster.deleteBucket(name);
+            output.changes().add("deleted bucket " + name);
             output.result(() -> "deleted " + name, () -> named("deleted", name));
         }
         if (Stream.of(toCreate, toKeep, toSuspend, toLimit, toFree, toCount, toDelete)
@@ -196,6 +199,7 @@ public final class BucketsCommand extends ClientCommand {
             throws IOException {
         for (String name : names) {
             BucketInfo bucket = cluster.changeBucket(name, settings -> settings.withVersioning(versioning));
+            output.changes().add("set the versioning of " + name);
             output.result(() -> line(bucket, true), () -> JsonShapes.bucket(bucket));
         }
     }

@@ -123,6 +123,7 @@ public class CpCommand extends ClientCommand {
         Bucket bucket = cluster.bucket(from.bucket());
         FileInfo source = source(cluster);
         FileInfo copy = cluster.bucket(to.bucket()).join(target().key(), List.of(Piece.of(source)), options);
+        output.changes().add("written " + target());
         output.result(() -> PutCommand.receiptOf(copy), () -> JsonShapes.file(copy));
         afterCopy(bucket, source);
         if (!to.isFolder() && !to.equals(from) && to.hasFilesIn(cluster)) {

@@ -1,6 +1,9 @@
 package io.keplerfs.cli.commands;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
@@ -36,7 +39,26 @@ public final class MbCommand extends ClientCommand {
     }
 
     static void create(KeplerCluster cluster, String name, Output output) throws IOException {
-        cluster.createBucket(name);
+        ensure(cluster, name, output);
         output.result(() -> "bucket " + name + " is ready", () -> BucketsCommand.named("created", name));
+    }
+
+    /** Creates the bucket if it is missing, and records that as a change of the command. */
+    static Bucket ensure(KeplerCluster cluster, String name, Output output) throws IOException {
+        boolean existed = isKnown(cluster, name);
+        Bucket bucket = cluster.createBucket(name);
+        if (!existed) {
+            output.changes().add("created bucket " + name);
+        }
+        return bucket;
+    }
+
+    private static boolean isKnown(KeplerCluster cluster, String name) throws IOException {
+        try {
+            cluster.bucketInfo(name);
+            return true;
+        } catch (NotFoundException | ForbiddenException missingOrHidden) {
+            return false;
+        }
     }
 }

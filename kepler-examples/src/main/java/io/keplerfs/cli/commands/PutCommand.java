@@ -181,7 +181,7 @@ public final class PutCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         Bucket bucket = createBucket && !folder.dryRun()
-                ? cluster.createBucket(target().bucket())
+                ? MbCommand.ensure(cluster, target().bucket(), output)
                 : cluster.bucket(target().bucket());
         if (recursive) {
             Folder target = target().folderIn(cluster);
@@ -198,6 +198,7 @@ public final class PutCommand extends ClientCommand {
         try (Progress progress = output.progress(task, totalBytes(uploads))) {
             for (Upload upload : uploads) {
                 FileInfo stored = put(bucket, upload, progress);
+                output.changes().add("stored " + stored.bucket() + "/" + stored.key());
                 output.result(() -> receiptOf(stored), () -> JsonShapes.file(stored));
             }
         }

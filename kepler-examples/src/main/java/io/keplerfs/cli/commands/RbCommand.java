@@ -55,6 +55,7 @@ public final class RbCommand extends ClientCommand {
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         for (FilePath bucket : buckets) {
             delete(cluster, bucket, output);
+            output.changes().add("deleted bucket " + bucket.bucket());
             output.result(() -> "deleted " + bucket.bucket(), () -> BucketsCommand.named("deleted", bucket.bucket()));
         }
         return ExitCode.OK;

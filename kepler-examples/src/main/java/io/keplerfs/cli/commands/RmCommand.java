@@ -136,6 +136,10 @@ public final class RmCommand extends ClientCommand {
             refuseFolder(file, cluster);
         }
         String name = version.map(id -> "version " + id + " of ").orElse("") + file;
+        // A delete of a missing file still stores its token.
+        if (existed || fencingToken.isPresent()) {
+            output.changes().add("deleted " + name);
+        }
         output.result(() -> existed ? "deleted " + name : name + " was not there", () -> asJson(file, existed));
         if (!existed && looksLikePattern(file)) {
             hintAtPattern(file, output);

@@ -96,7 +96,7 @@ public final class SyncCommand extends ClientCommand {
         }
         Folder target = stored(to).folderIn(cluster);
         if (createBucket && !folder.dryRun()) {
-            cluster.createBucket(target.bucket().name());
+            MbCommand.ensure(cluster, target.bucket().name(), output);
         }
         return isStored(from)
                 ? folder.run(

@@ -42,6 +42,7 @@ public final class UploadsCommand extends ClientCommand {
                     upload.parts().stream().mapToLong(PartInfo::sizeBytes).sum();
             if (abort) {
                 upload.abort();
+                output.changes().add("aborted upload " + info.id());
             }
             output.result(() -> asText(info, storedBytes), () -> asJson(info, storedBytes));
         }

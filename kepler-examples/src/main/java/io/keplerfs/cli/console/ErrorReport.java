@@ -50,8 +50,17 @@ public final class ErrorReport
     public int handleExecutionException(Exception failure, CommandLine command, ParseResult ignored) {
         Throwable cause = failure.getCause();
         Throwable outcome = failure instanceof UncheckedIOException && cause != null ? cause : failure;
-        report(command, outcome);
-        return ExitCode.of(outcome).code();
+        Changes changes = changesOf(command);
+        report(command, outcome, changes);
+        return changes.exitCode(outcome).code();
+    }
+
+    private static Changes changesOf(CommandLine command) {
+        return command.getMixins().values().stream()
+                .filter(OutputOptions.class::isInstance)
+                .map(options -> ((OutputOptions) options).changes())
+                .findAny()
+                .orElseGet(Changes::new);
     }
 
     @Override
@@ -66,12 +75,13 @@ public final class ErrorReport
         return ExitCode.USAGE.code();
     }
 
-    private void report(CommandLine command, Throwable failure) {
+    private void report(CommandLine command, Throwable failure, Changes changes) {
         if (isSet(command, "--json")) {
             JsonObject object = new JsonObject();
-            object.addProperty("error", ExitCode.of(failure).name().toLowerCase(Locale.ROOT));
-            object.addProperty("exitCode", ExitCode.of(failure).code());
+            object.addProperty("error", changes.exitCode(failure).name().toLowerCase(Locale.ROOT));
+            object.addProperty("exitCode", changes.exitCode(failure).code());
             object.addProperty("message", whatHappened(command, failure));
+            changes.summary().ifPresent(done -> object.addProperty("changed", done));
             err.println(Visible.text(object.toString()));
         } else {
             String message = whatHappened(command, failure);
@@ -79,10 +89,12 @@ public final class ErrorReport
             err.println(command.getCommandSpec().qualifiedName() + ": "
                     + (hasLines ? Visible.text(message) : Visible.name(message)));
             Object called = command.getCommand();
-            String advice = (called instanceof WithAdvice own ? own.advice(failure) : Optional.<String>empty())
-                    .orElseGet(() -> advice(command, failure));
+            Optional<String> own = called instanceof WithAdvice advisor ? advisor.advice(failure) : Optional.empty();
+            String advice = (state(failure, changes, own.isPresent()) + " "
+                            + own.orElseGet(() -> advice(command, failure)))
+                    .strip();
             if (!advice.isEmpty()) {
-                err.println(advice);
+                err.println(Visible.name(advice));
             }
         }
         if (isSet(command, "--verbose")) {
@@ -99,6 +111,10 @@ public final class ErrorReport
 
     private static String whatHappened(CommandLine command, Throwable failure) {
         String message = String.valueOf(failure.getMessage());
+        if (changesOf(command).summary().isPresent()) {
+            // The node speaks of its one call, and a reader would take it for the command.
+            message = message.replace("Nothing was changed", "This step had no effect");
+        }
         if (failure instanceof NotFoundException && NEED_EXISTING_FILES.contains(command.getCommandName())) {
             return message.replaceFirst("\\. Create it first, with 'kepler mb .*", "");
         } else if (failure instanceof NoSuchFileException missing) {
@@ -122,13 +138,25 @@ public final class ErrorReport
         return kind.isInstance(cause);
     }
 
+    /** The one place that says whether anything has changed. A command with its own advice talks to more than the cluster. */
+    private static String state(Throwable failure, Changes changes, boolean hasOwnAdvice) {
+        if (failure instanceof FolderException) {
+            return changes.summary().map(done -> done + " ").orElse("")
+                    + "What was done stays, and the command can be repeated.";
+        } else if (changes.leavesOrderOpen(failure)) {
+            return changes.summary().orElse("The order may still take effect.");
+        }
+        boolean refused = ExitCode.of(failure).meansNoChange() && !hasOwnAdvice;
+        return changes.summary().orElse(refused ? "Nothing changed." : "");
+    }
+
     private static String advice(CommandLine command, Throwable failure) {
         if (failure instanceof FolderException) {
-            return "What was done stays, and the command can be repeated. 'kepler sync' sends only what is missing.";
+            return "'kepler sync' sends only what is missing.";
         } else if (failure instanceof ForbiddenException forbidden && forbidden.isQuotaExceeded()) {
-            return "Nothing changed. 'kepler buckets' shows the usage and the quota of each bucket.";
+            return "'kepler buckets' shows the usage and the quota of each bucket.";
         } else if (failure instanceof ForbiddenException) {
-            return "Nothing changed. This command calls with the key of its profile, else with KEPLER_KEY, else with the root key of CLUSTER_SECRET. "
+            return "This command calls with the key of its profile, else with KEPLER_KEY, else with the root key of CLUSTER_SECRET. "
                     + "KEPLER_KEY_FILE and CLUSTER_SECRET_FILE name files with them.";
         } else if (command.getCommandName().equals("access")
                 && (failure instanceof NotFoundException || failure instanceof IndeterminateException)) {
@@ -143,14 +171,14 @@ public final class ErrorReport
         } else if (failure instanceof PreconditionFailedException) {
             ParseResult parsed = command.getParseResult();
             boolean etag = parsed != null && parsed.hasMatchedOption("--if-match");
-            return "Nothing changed." + (etag ? " 'kepler stat' shows the current etag of a file." : "");
+            return etag ? "'kepler stat' shows the current etag of a file." : "";
         } else if (failure instanceof UnavailableException
                 && isCausedBy(failure, UnsupportedOperationException.class)) {
-            return "Nothing changed. --url selects the node that is called.";
+            return "--url selects the node that is called.";
         } else if (failure instanceof UnavailableException && isCausedBy(failure, IOException.class)) {
-            return "Nothing changed. --url, KEPLER_URL or the url of the profile must be the address of a running node, with its HTTP port.";
+            return "--url, KEPLER_URL or the url of the profile must be the address of a running node, with its HTTP port.";
         } else if (failure instanceof UnavailableException unavailable) {
-            return "Nothing changed. Try again in "
+            return "Try again in "
                     + Math.max(1, unavailable.retryAfter().toSeconds())
                     + " s. 'kepler status' shows which nodes are alive.";
         } else if (failure instanceof IndeterminateException maybe) {

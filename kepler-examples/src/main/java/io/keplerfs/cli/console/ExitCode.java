@@ -15,9 +15,9 @@ public enum ExitCode {
     FAILED(1, "Failure, explained in the message"),
     USAGE(2, "Invalid command line, setting or name"),
     NOT_FOUND(3, "File or bucket not found"),
-    PRECONDITION(4, "A condition does not hold (etag, absence, fencing token, empty bucket). Nothing changed"),
+    PRECONDITION(4, "A condition does not hold (etag, absence, fencing token, empty bucket), or a lock was lost"),
     UNAVAILABLE(5, "Too few nodes answer, or disks are full. Nothing changed, try again later"),
-    INDETERMINATE(6, "Unknown outcome: too few nodes acknowledged the write in time. It may still appear"),
+    INDETERMINATE(6, "Unknown outcome: a change was not acknowledged in time, or is half done. It may still appear"),
     CORRUPT(7, "Damaged file: no node has a good copy of some part"),
     FORBIDDEN(8, "The key is missing or invalid, it lacks a right, or a hold forbids it. Nothing changed"),
     OUT_OF_MEMORY(70, "The node ran out of memory. Start it again");
@@ -40,13 +40,19 @@ public enum ExitCode {
         return meaning;
     }
 
-    /** Returns the exit code for a failure. */
+    /** Whether scripts take this code of a failed call to say that the command has changed nothing. */
+    boolean meansNoChange() {
+        return this == PRECONDITION || this == UNAVAILABLE || this == FORBIDDEN;
+    }
+
+    /** Returns the exit code for a failure of the first step of a command. */
     public static ExitCode of(Throwable failure) {
         if (failure instanceof FolderException folder) {
             // The other codes say that nothing has changed.
             boolean refused = folder.stoppedEarly()
                     && folder.report().transferred() + folder.report().deleted() == 0;
-            return refused && folder.getCause() != null ? of(folder.getCause()) : FAILED;
+            ExitCode ofCause = refused && folder.getCause() != null ? of(folder.getCause()) : FAILED;
+            return ofCause.meansNoChange() && isInDoubt(folder) ? INDETERMINATE : ofCause;
         } else if (failure instanceof NotFoundException) {
             return NOT_FOUND;
         } else if (failure instanceof PreconditionFailedException) {
@@ -63,5 +69,14 @@ public enum ExitCode {
             return USAGE;
         }
         return FAILED;
+    }
+
+    /** A call that stops interrupts its running writes. They may still appear, unless the key may not write at all. */
+    private static boolean isInDoubt(FolderException folder) {
+        boolean lacksRight = folder.getCause() instanceof ForbiddenException refusal && !refusal.isQuotaExceeded();
+        return folder.report().failures().stream()
+                .flatMap(file -> file.failure().stream())
+                .filter(IndeterminateException.class::isInstance)
+                .anyMatch(unknown -> !lacksRight || !ErrorReport.isCausedBy(unknown, InterruptedException.class));
     }
 }

@@ -107,6 +107,10 @@ public final class FolderOutput {
     }
 
     private void summarize(FolderReport report) {
+        long changed = dryRun ? 0 : report.transferred() + report.deleted();
+        if (changed > 0) {
+            output.changes().add("changed " + Amounts.of(changed, "file", "files") + " in " + folder);
+        }
         output.result(() -> Visible.name(folder) + "  " + asText(report), () -> asJson(report));
     }
 

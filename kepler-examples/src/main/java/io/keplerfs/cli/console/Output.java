@@ -19,13 +19,20 @@ public final class Output {
     private final CommandEnvironment environment;
     private final boolean json;
     private final boolean quiet;
+    private final Changes changes;
 
     private volatile boolean ended;
 
-    Output(CommandEnvironment environment, boolean json, boolean quiet) {
+    Output(CommandEnvironment environment, boolean json, boolean quiet, Changes changes) {
         this.environment = environment;
         this.json = json;
         this.quiet = quiet;
+        this.changes = changes;
+    }
+
+    /** A command records each change here at once, unless nothing that can fail follows. */
+    public Changes changes() {
+        return changes;
     }
 
     /** Prints nothing from now on. For a command that is stopped while its threads still run. */

@@ -20,12 +20,18 @@ public final class OutputOptions {
             description = "Print the log of the library and stack traces to stderr.")
     private boolean verbose;
 
+    private final Changes changes = new Changes();
+
+    Changes changes() {
+        return changes;
+    }
+
     public boolean verbose() {
         return verbose;
     }
 
     /** Creates the output of a command that has these options. */
     public Output on(CommandEnvironment environment) {
-        return new Output(environment, json, quiet);
+        return new Output(environment, json, quiet, changes);
     }
 }
