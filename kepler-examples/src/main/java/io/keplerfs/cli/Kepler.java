@@ -44,6 +44,7 @@ import io.keplerfs.cli.commands.WatchCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.StandardOutput;
 import io.keplerfs.cli.daemon.NodeCommand;
 import io.keplerfs.cli.daemon.OutOfMemoryExit;
 import io.keplerfs.cli.daemon.PrepareCommand;
@@ -51,6 +52,7 @@ import io.keplerfs.cli.demo.DemoCommand;
 import io.keplerfs.text.SystemText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,6 +65,7 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** Runs the command line {@code kepler <command>}. */
@@ -185,10 +188,26 @@ public final class Kepler implements Runnable {
         return kepler.setOut(new PrintWriter(environment.out(), true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
                 .setExpandAtFiles(false) // a name may begin with @
+                .setExecutionStrategy(parsed -> runAndCheckOutput(parsed, environment))
                 .setExecutionExceptionHandler(errors)
                 .setParameterExceptionHandler(errors)
                 .setUsageHelpWidth(HELP_WIDTH)
                 .setUsageHelpLongOptionsMaxWidth(34);
+    }
+
+    /** No command succeeds with output that is lost, and neither does its help. */
+    private static int runAndCheckOutput(ParseResult parsed, CommandEnvironment environment) {
+        int code = new CommandLine.RunLast().execute(parsed);
+        List<CommandLine> called = parsed.asCommandLineList();
+        CommandLine command = called.get(called.size() - 1);
+        command.getOut().flush();
+        try {
+            StandardOutput.requireWritten(environment.out());
+        } catch (UncheckedIOException lost) {
+            int failed = new ErrorReport(environment).handleExecutionException(lost, command, parsed);
+            return code == ExitCode.OK.code() ? failed : code;
+        }
+        return code;
     }
 
     private static void addStandardHelp(CommandLine kepler) {

@@ -156,7 +156,7 @@ public final class AccessCommand extends ClientCommand {
         boolean open =
                 namesOneNode() && NodeMaintenance.of(cluster).keys().list().isEmpty();
         switch (action) {
-            case "new" -> showSecret(keys.create(options(Optional.empty())), output);
+            case "new" -> create(keys, output);
             case "import" ->
                 show(List.of(keys.importKey(subject, environment().readSecret(), options(Optional.empty()))), output);
             case "change" -> show(List.of(keys.change(subject, options(Optional.of(keys.get(subject))))), output);
@@ -173,6 +173,26 @@ public final class AccessCommand extends ClientCommand {
                     "This cluster has no secret, so every caller of the HTTP API may read and write without a key.");
         }
         return ExitCode.OK;
+    }
+
+    /** Nobody can ask for the secret later, so a key whose secret is lost is of no use. */
+    private void create(AccessKeys keys, Output output) throws IOException {
+        AccessKeys.Created created = keys.create(options(Optional.empty()));
+        showSecret(created, output);
+        if (!output.hasLostResults()) {
+            return;
+        }
+        String id = created.key().id();
+        String lost = "standard output cannot be written, so nobody has seen the secret of key " + id;
+        try {
+            keys.remove(id);
+        } catch (IOException stays) {
+            throw new IOException(
+                    lost + ". Remove the key with 'kepler access remove " + id + "', which has failed here: "
+                            + stays.getMessage(),
+                    stays);
+        }
+        throw new IOException(lost + ". The key is removed again");
     }
 
     private AccessKeyOptions options(Optional<AccessKey> before) {

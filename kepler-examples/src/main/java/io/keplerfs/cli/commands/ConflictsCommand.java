@@ -102,7 +102,7 @@ public final class ConflictsCommand extends ClientCommand {
 
     private void list(Conflicts conflicts, Output output) {
         for (Conflict conflict : conflicts.list(path.key())) {
-            output.result(() -> line(conflict), () -> asJson(conflict));
+            output.item(() -> line(conflict), () -> asJson(conflict));
         }
     }
 
@@ -131,8 +131,7 @@ public final class ConflictsCommand extends ClientCommand {
             if (target.isPresent()) {
                 Files.copy(in, target.get());
             } else {
-                in.transferTo(environment().out());
-                environment().out().flush();
+                output().bytes(in);
             }
         }
     }

@@ -32,7 +32,8 @@ final class LockArguments implements IParameterPreprocessor {
             }
             String name = word.startsWith("--") ? word.split("=", 2)[0] : word.substring(0, 2);
             OptionSpec option = lock.optionsMap().get(name);
-            if (command >= 0 && option == null) {
+            // Scripts pass --kill-after to timeout(1) without '--'.
+            if (command >= 0 && (option == null || name.equals("--kill-after"))) {
                 stack.add(words.size() - command, "--");
                 return false;
             } else if (command >= 0) {

@@ -9,11 +9,11 @@ import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.text.SystemText;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,12 +28,16 @@ import picocli.CommandLine.Parameters;
         preprocessor = LockArguments.class,
         description = {
             "Runs a command while holding a lock, and returns its exit code.",
-            "If the lock is lost, the command is stopped with SIGTERM and the exit code is 4."
+            "If the lock is lost, the command and its children are stopped, and the exit code is 4."
         },
         footer = {
             "",
             "The command gets a fencing token in KEPLER_FENCING_TOKEN. Use it for every write that the lock protects.",
             "If the command loses the lock during a long pause, its late writes are then refused (exit code 4).",
+            "",
+            "SIGTERM and Ctrl-C stop the command and its children too, and release the lock when they have ended.",
+            "After kill -9 of this process, the command goes on, and the lock expires after its ttl. Only the fencing",
+            "token protects files then. On Linux, the lock is also held for the background processes of the command.",
             "",
             "Example:",
             "  kepler lock jobs/import.lock --ttl 15s --wait 1m -- \\",
@@ -62,6 +66,12 @@ public final class LockCommand extends ClientCommand {
                     "Maximum time to wait for the lock, such as 1m, or 0s to try once. Default: 1.5 times the ttl, "
                             + "which is long enough to take over from a crashed holder with the same ttl.")
     private @Nullable Duration wait;
+
+    @Option(
+            names = "--kill-after",
+            paramLabel = "TIME",
+            description = "Time between SIGTERM and SIGKILL when the command is stopped. Default: 10s.")
+    private Duration killAfter = Duration.ofSeconds(10);
 
     @Option(
             names = "--name",
@@ -98,12 +108,34 @@ public final class LockCommand extends ClientCommand {
 
     @Override
     int runToCode(KeplerCluster cluster, Output output) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+        restoreLocale(builder.environment());
+        LockedJob job = new LockedJob(builder, killAfter, output);
+        CompletableFuture<Void> released = new CompletableFuture<>();
         ScheduledExecutorService renewals = Executors.newScheduledThreadPool(2);
         try (Lease lease = Lease.acquire(cluster.bucket(path.bucket()), path.key(), options())) {
+            stopAtShutdown(job, released);
             output.note("holding " + path + " with token " + lease.token());
-            return runHolding(lease, renewals);
+            builder.environment().put(TOKEN_VARIABLE, Long.toString(lease.token()));
+            return runHolding(job, lease, renewals);
         } finally {
             renewals.shutdownNow();
+            released.complete(null);
+        }
+    }
+
+    /** After SIGTERM, SIGINT or SIGHUP, the JVM lives and renews the lock until the job has ended. */
+    private static void stopAtShutdown(LockedJob job, CompletableFuture<Void> released) {
+        Runnable stop = () -> {
+            if (!released.isDone()) {
+                job.stop();
+                released.join();
+            }
+        };
+        try {
+            Runtime.getRuntime().addShutdownHook(new Thread(stop, "kepler-shutdown"));
+        } catch (IllegalStateException signalCameFirst) {
+            job.stop();
         }
     }
 
@@ -115,24 +147,14 @@ public final class LockCommand extends ClientCommand {
         }
     }
 
-    private int runHolding(Lease lease, ScheduledExecutorService renewals) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        builder.environment().put(TOKEN_VARIABLE, Long.toString(lease.token()));
-        restoreLocale(builder.environment());
-        Process process = builder.start();
+    private int runHolding(LockedJob job, Lease lease, ScheduledExecutorService renewals) throws IOException {
         AtomicBoolean lost = new AtomicBoolean();
         lease.keepRenewing(renewals, failure -> {
             lost.set(true);
+            job.stop();
             environment().err().println(Visible.name("lock lost, stopping the command: " + failure.getMessage()));
-            process.destroy();
         });
-        try {
-            int code = process.waitFor();
-            return lost.get() ? ExitCode.PRECONDITION.code() : code;
-        } catch (InterruptedException interrupted) {
-            process.destroy();
-            Thread.currentThread().interrupt();
-            throw (IOException) new InterruptedIOException("interrupted while the command ran").initCause(interrupted);
-        }
+        int code = job.run();
+        return lost.get() ? ExitCode.PRECONDITION.code() : code;
     }
 }

@@ -3,11 +3,8 @@ package io.keplerfs.cli.console;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 
@@ -95,21 +92,15 @@ public final class Output {
     }
 
     private void requireReader() {
-        if (!environment.out().checkError()) {
-            return;
-        } else if (environment.out().equals(System.out) && standardOutputIsFile()) {
-            throw new UncheckedIOException(new IOException("standard output cannot be written. Its disk may be full"));
+        if (hasLostResults()) {
+            StandardOutput.requireWritten(environment.out());
+            throw new ReaderGoneException();
         }
-        throw new ReaderGoneException();
     }
 
-    /** A PrintStream hides why a write has failed. A file has a position, and a pipe has none. */
-    private static boolean standardOutputIsFile() {
-        try {
-            return new FileOutputStream(FileDescriptor.out).getChannel().position() >= 0;
-        } catch (IOException pipe) {
-            return false;
-        }
+    /** Whether a result has not reached standard output, for whatever reason. */
+    public boolean hasLostResults() {
+        return environment.out().checkError();
     }
 
     /** Prints a note for people to stderr, unless --quiet or --json is set. */

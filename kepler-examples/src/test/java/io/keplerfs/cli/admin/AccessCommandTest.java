@@ -7,9 +7,11 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.Terminal;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +39,18 @@ class AccessCommandTest {
     @AfterEach
     void close() {
         node.close();
+    }
+
+    @Test
+    void aKeyWhoseSecretCannotBePrintedIsRemovedAgain() throws IOException {
+        OutputStream closed = OutputStream.nullOutputStream();
+        closed.close();
+
+        Terminal.Result result = root.withOutput(closed).run("access", "new", "app");
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.err()).contains("nobody has seen the secret", "removed again");
+        assertThat(ClusterAdmin.of(node.cluster()).accessKeys().list()).isEmpty();
     }
 
     @Test
