@@ -89,6 +89,11 @@ public final class FileQuery {
         return and((name, file) -> name.chars().filter(c -> c == '/').count() < depth);
     }
 
+    /** The file is no directory marker, which is an empty file whose key ends with a slash. S3 clients make them for folders. */
+    public FileQuery withoutDirectoryMarkers() {
+        return and((name, file) -> file.sizeBytes() > 0 || !file.key().endsWith("/"));
+    }
+
     private FileQuery and(BiPredicate<String, FileInfo> condition) {
         return new FileQuery(conditions.and(condition));
     }

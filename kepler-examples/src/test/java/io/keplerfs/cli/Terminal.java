@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine;
 
 /** Runs commands against a {@link FakeCluster}. */
 public final class Terminal {
@@ -99,11 +100,15 @@ public final class Terminal {
         };
     }
 
+    /** All commands, to read their help or to parse arguments. */
+    public static CommandLine model() {
+        return Kepler.commands(new CommandEnvironment(
+                Map.of(), System.in, System.out, System.err, false, urls -> new FakeCluster(), KeplerNode::start));
+    }
+
     /** The commands with an argument whose label or type says that it names a bucket or a file in one. */
     public static List<String> commandsThatNameBuckets() {
-        CommandEnvironment idle = new CommandEnvironment(
-                Map.of(), System.in, System.out, System.err, false, urls -> new FakeCluster(), KeplerNode::start);
-        return Kepler.commands(idle).getSubcommands().values().stream()
+        return model().getSubcommands().values().stream()
                 .filter(command -> command.getCommandSpec().positionalParameters().stream()
                         .anyMatch(argument ->
                                 argument.paramLabel().contains("BUCKET") || argument.type() == FilePath.class))

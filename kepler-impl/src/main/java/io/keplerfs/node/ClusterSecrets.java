@@ -74,8 +74,9 @@ final class ClusterSecrets implements ClusterKeys {
         }
         if (!started.added().isEmpty()) {
             log.warn(
-                    "this node also accepts the cluster secrets {}, which were added at run time. Put them into CLUSTER_SECRET, or remove them with 'kepler keys remove'",
-                    started.added().stream().map(Keyring::fingerprint).toList());
+                    "this node also accepts the cluster secrets {}, which were added at run time. Put them into CLUSTER_SECRET, or remove each that no node uses, as in 'kepler keys remove {}'",
+                    started.added().stream().map(Keyring::fingerprint).toList(),
+                    Keyring.fingerprint(started.added().iterator().next()));
         }
         return new ClusterSecrets(store, configured, started);
     }

@@ -98,8 +98,9 @@ final class RepairWait {
         }
         silentPolls = report.silent().isEmpty() ? 0 : silentPolls + 1;
         if (silentPolls >= SILENT_POLLS) {
-            throw new UnavailableException("no answer from " + RepairText.labels(report.silent(), view) + " for "
-                    + SILENT_POLLS + " s. They may know of missing copies. Start or evict them");
+            throw new UnavailableException(
+                    "no answer from " + RepairText.labels(report.silent(), view) + " for " + SILENT_POLLS
+                            + " s. They may know of missing copies. Start them, with an empty directory if a disk is lost, or evict them");
         }
     }
 }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
             "  kepler webhook list [BUCKET [TARGET]]              with --failed, the keys whose events were refused",
             "  kepler webhook pause photos thumbnails",
             "  kepler webhook resume photos thumbnails            go on, and try the failed keys again",
-            "  kepler webhook resume photos thumbnails --from now after its cursor has expired",
+            "  kepler webhook resume photos thumbnails --from now  after its cursor has expired",
             "  kepler webhook remove photos thumbnails"
         })
 public final class WebhookCommand extends ClientCommand {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  kepler find photos --iname '*.jpg' --larger 5MB",
-            "  kepler find logs/app --older-than 30d -0 | xargs -0 kepler rm"
+            "  kepler find logs/app --older-than 30d --files-only -0 | xargs -0 -r kepler rm"
         })
 public final class FindCommand extends ClientCommand {
     @Parameters(arity = "0..*", paramLabel = "BUCKET[/FOLDER]", description = "Default: all buckets.")
@@ -77,6 +77,9 @@ public final class FindCommand extends ClientCommand {
             description = "At most so deep. 1 is the folder itself.")
     private int depth = Integer.MAX_VALUE;
 
+    @Option(names = "--files-only", description = "No directory markers, the empty files 'a/' that S3 clients make.")
+    private boolean filesOnly;
+
     @Option(
             names = {"-0", "--print0", "-print0"},
             description = "Print exact names, each followed by NUL, for 'xargs -0'.")
@@ -115,6 +118,7 @@ public final class FindCommand extends ClientCommand {
         query = larger.isEmpty() ? query : query.largerThan(Conversions.size("--larger", larger.get()));
         query = smaller.isEmpty() ? query : query.smallerThan(Conversions.size("--smaller", smaller.get()));
         query = newer.isEmpty() ? query : query.writtenSince(past("--newer-than", newer.get()));
+        query = filesOnly ? query.withoutDirectoryMarkers() : query;
         return older.isEmpty() ? query : query.writtenBefore(past("--older-than", older.get()));
     }
 

@@ -238,8 +238,8 @@ public final class DiskStore implements Store {
                 searchedForDamage.set(-1);
                 return found;
             }
-            String why = "meta.db in " + directory.root() + " is damaged: " + found.get()
-                    + "; stop the node and run 'kepler rebuild --from-peers', which keeps its chunks";
+            String why = "meta.db in " + directory.root() + " is damaged: " + found.get() + ". Stop the node. Then, "
+                    + DataDirectory.rebuildAdvice(directory.root());
             failure.trip(why, null);
             return Optional.of(why);
         });

@@ -145,8 +145,8 @@ public final class MetadataDatabase {
             }
             throw new IOException(
                     directory.database() + " cannot be opened: " + failed.getMessage()
-                            + ". Check the disk and its free space. If the file is damaged for good, make the directory"
-                            + " a new member: kepler rebuild --from-peers " + directory.root(),
+                            + ". Check the disk and its free space. The file may be damaged for good. Then, "
+                            + DataDirectory.rebuildAdvice(directory.root()),
                     failed);
         }
     }

@@ -132,7 +132,7 @@ public final class Survivors {
         } else if (met.hasReplacements() && met.isWithEarlierCluster(loop.time().millis()) && warnedOf.add(cluster)) {
             log.warn(
                     "node {} of cluster {} calls, whose members have names or addresses of this one. This cluster has files of its "
-                            + "own and stays in service. If the two do not merge, stop that node. 'kepler rebuild --into' "
+                            + "own and stays in service. If the two do not merge, stop that node. 'kepler rebuild --into URL DATA_DIR' "
                             + "restores its files",
                     met.caller().label(),
                     cluster);
@@ -172,7 +172,7 @@ public final class Survivors {
         return met.theirs().level().has(met.ours().level())
                 ? ". They need the same format level, so also run here: kepler upgrade finish"
                 : ". They need the same format level, so also run there: kepler upgrade finish. If that is refused, start the "
-                        + "nodes of this cluster with empty directories, and restore their files with 'kepler rebuild --into'";
+                        + "nodes of this cluster with empty directories, and restore their files with 'kepler rebuild --into URL OLD_DATA_DIR...'";
     }
 
     private String labels(View view, boolean answering) {

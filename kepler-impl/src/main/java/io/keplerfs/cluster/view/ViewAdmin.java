@@ -240,9 +240,22 @@ public record ViewAdmin(
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)
                     .orElse(
-                            "A forced view is not needed: the survivors still form a majority. Evict the dead nodes instead: "
-                                    + "kepler evict <node>."));
+                            "A forced view is not needed: the survivors still form a majority. Start the dead nodes again, "
+                                    + "with an empty directory if a disk is lost" + evictionAdvice(known.newest())));
         }
+    }
+
+    /** Empty if no member may be evicted, as in a cluster of three. */
+    private String evictionAdvice(View current) {
+        for (ViewMember member : current.members()) {
+            try {
+                evicted(current, member.id());
+                return ". Or go on without " + member.label() + ": kepler evict " + member.id();
+            } catch (PreconditionFailedException aliveOrNeeded) {
+                // Another member may qualify.
+            }
+        }
+        return "";
     }
 
     private static boolean isMajorityLost(Ownership known, Set<NodeId> named) {

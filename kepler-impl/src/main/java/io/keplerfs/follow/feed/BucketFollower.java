@@ -305,7 +305,7 @@ public final class BucketFollower implements AutoCloseable {
             } else if (failed.size() >= FailedChanges.MAX_KEYS) {
                 throw new OperatorNeededException("the target has refused " + failed.size() + " keys. See 'kepler "
                         + rule.kind().word() + " list --failed', remove the cause, and run 'kepler "
-                        + rule.kind().word() + " resume'");
+                        + rule.kind().word() + " resume " + feed.name() + " " + target + "'");
             }
             if (state.comparing.isEmpty() && nowMillis - state.compared >= COMPARE_EVERY.toMillis()) {
                 state.comparing = Optional.of("");

@@ -1,6 +1,7 @@
 package io.keplerfs.backend.disk.directory;
 
 import io.keplerfs.values.NodeId;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -147,17 +148,26 @@ public final class DataDirectory {
         }
         if (!Files.exists(database())) {
             // Without meta.db the node does not know what it has promised to other nodes.
-            throw new IOException(database() + " is missing. Restore this exact file, no older copy, or make the"
-                    + " directory a new member that keeps its chunks: kepler rebuild --from-peers " + root);
+            throw new IOException(database() + " is missing. Restore this exact file, no older copy. Otherwise, "
+                    + rebuildAdvice(root));
         }
         return known;
     }
 
     /** The refusal of a directory that may have forgotten what its node has acknowledged. */
     public static IOException lostPromises(Path root, String why) {
-        return new IOException(
-                why + ". The node would break its promises. Restore the newest files, or make the directory"
-                        + " a new member that keeps its chunks: kepler rebuild --from-peers " + root);
+        return new IOException(why + ". The node would break its promises. Restore the newest files. Otherwise, "
+                + rebuildAdvice(root));
+    }
+
+    /** Ends a message about metadata that is lost. A shell can run the command as it stands. */
+    public static String rebuildAdvice(Path root) {
+        String path = root.toString();
+        String quoted = path.matches("[\\w./:-]+")
+                ? path
+                : File.separatorChar == '/' ? "'" + path.replace("'", "'\\''") + "'" : '"' + path + '"';
+        return "if no other node has the files, see 'kepler rebuild --help'. If the others run, make this directory a new"
+                + " member that keeps its chunks, and start it again: kepler rebuild --from-peers " + quoted;
     }
 
     private void createParts() throws IOException {

@@ -1,0 +1,271 @@
+package io.keplerfs.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.NodeAdmin;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** Causes a problem, takes the command out of what the node prints, runs it, and checks that the problem is gone. */
+@Tag("long")
+class AdviceTest {
+    private static final UnaryOperator<KeplerOptions.Builder> AS_IS = UnaryOperator.identity();
+    private static final byte[] CONTENT = "content".repeat(20_000).getBytes(UTF_8);
+
+    @TempDir
+    private Path home;
+
+    private Path data;
+    private LocalCluster nodes;
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs");
+    private final Queue<String> log = new ConcurrentLinkedQueue<>();
+    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            log.add(event.getFormattedMessage());
+        }
+    };
+
+    @BeforeEach
+    void listen() {
+        data = home.resolve("node data");
+        nodes = LocalCluster.onDisk(data);
+        appender.start();
+        logger.addAppender(appender);
+    }
+
+    @AfterEach
+    void close() {
+        nodes.close();
+        logger.detachAppender(appender);
+    }
+
+    private Terminal terminal() {
+        return new Terminal()
+                .calling(nodes.a())
+                .with("CLUSTER_SECRET", LocalCluster.SECRET)
+                .with("TARGETS_FILE", home.resolve("targets.json").toString());
+    }
+
+    private String printed(String command) {
+        Terminal.Result result = terminal().run(command.split(" "));
+        return result.out() + result.err();
+    }
+
+    /** Waits for a text that names a command with this beginning, and runs that. It stands in quotes, or ends its line. */
+    private void follow(String beginning, Callable<String> text) {
+        Pattern advice = Pattern.compile(
+                "'kepler (" + beginning + "[^']*)'|: kepler (" + beginning + ".*?)(?: \\(status .*)?$",
+                Pattern.MULTILINE);
+        String found = await(beginning)
+                .atMost(LocalCluster.PATIENCE)
+                .until(text, one -> advice.matcher(one).find());
+        Matcher command = advice.matcher(found);
+        assertThat(command.find()).isTrue();
+        String[] words = Pattern.compile("'([^']*)'|\"([^\"]*)\"|\\S+")
+                .matcher(command.group(1) == null ? command.group(2) : command.group(1))
+                .results()
+                .map(word -> word.group().replaceAll("^['\"]|['\"]$", ""))
+                .toArray(String[]::new);
+        Terminal.Result result = terminal().run(words);
+        assertThat(result.exitCode())
+                .as("%s%n%s%s", found, result.out(), result.err())
+                .isZero();
+    }
+
+    private String logged() {
+        return String.join("\n", log);
+    }
+
+    private void startWithFile(int count, UnaryOperator<KeplerOptions.Builder> change) throws Exception {
+        nodes.start(count, change);
+        nodes.a().cluster().createBucket("photos").put("a", CONTENT);
+        nodes.awaitHealthy();
+    }
+
+    private void assertHealthyWithFile(String through) throws Exception {
+        nodes.awaitHealthy();
+        assertThat(nodes.node(through).cluster().bucket("photos").get("a")).isEqualTo(CONTENT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"is missing", "cannot be opened", "is a backup"})
+    void aNodeThatRefusesItsMetadataIsRebuilt(String problem) throws Exception {
+        startWithFile(3, AS_IS);
+        Path backup = NodeAdmin.of(nodes.node("node-c"))
+                .backup(home.resolve("backup.db"))
+                .file();
+        nodes.stop("node-c");
+        Path database = data.resolve("node-c/meta.db");
+        switch (problem) {
+            case "is missing" -> Files.delete(database);
+            case "cannot be opened" -> Files.write(database, CONTENT);
+            default -> Files.copy(backup, database, StandardCopyOption.REPLACE_EXISTING);
+        }
+        Throwable refusal = catchThrowable(() -> nodes.start("node-c", AS_IS));
+        assertThat(refusal).hasMessageContaining(problem);
+
+        follow("rebuild --from-peers", refusal::getMessage);
+        nodes.start("node-c", AS_IS);
+
+        assertHealthyWithFile("node-c");
+    }
+
+    @Test
+    void aForcedViewThatIsNotNeededNamesTheEviction() throws Exception {
+        startWithFile(4, AS_IS);
+        nodes.stop("node-d");
+
+        follow("evict", () -> printed("force-view --survivors node-a,node-b,node-c --i-accept-data-loss"));
+
+        assertHealthyWithFile("node-b");
+    }
+
+    @Test
+    void threeNodesAreToldToReplaceTheDeadOneBecauseTheyCannotEvictIt() throws Exception {
+        startWithFile(3, AS_IS);
+        nodes.stop("node-c");
+        MoreFiles.deleteRecursively(data.resolve("node-c"), RecursiveDeleteOption.ALLOW_INSECURE);
+
+        String advice = await().atMost(LocalCluster.PATIENCE)
+                .until(
+                        () -> printed("force-view --survivors node-a,node-b --i-accept-data-loss"),
+                        text -> text.contains("is not needed"));
+        assertThat(advice).contains("with an empty directory").doesNotContain("kepler evict");
+        nodes.start("node-c", AS_IS);
+
+        assertHealthyWithFile("node-c");
+    }
+
+    @Test
+    void aDrainedNodeIsKept() throws Exception {
+        startWithFile(4, AS_IS);
+        KeplerNode drained = nodes.node("node-d");
+        drained.drain(left -> {});
+
+        follow("drain", () -> drained.health().reason());
+
+        assertHealthyWithFile("node-d");
+    }
+
+    @Test
+    void pausedCopiesAreResumed() throws Exception {
+        startWithFile(3, AS_IS);
+        printed("repair pause queue");
+        nodes.stop("node-c");
+        nodes.a().cluster().bucket("photos").put("late", "late".repeat(50_000).getBytes(UTF_8));
+
+        follow("repair resume", () -> printed("repair --wait"));
+        nodes.start("node-c", AS_IS);
+
+        assertHealthyWithFile("node-c");
+        assertThat(terminal().run("repair", "--wait").exitCode()).isZero();
+    }
+
+    @Test
+    void aSecretThatWasAddedAtRunTimeIsRemoved() throws Exception {
+        startWithFile(1, AS_IS);
+        NodeAdmin.of(nodes.a()).keys().add("a second secret of the cluster of this test");
+        nodes.stop("node-a");
+        nodes.start(1, AS_IS);
+
+        follow("keys remove", this::logged);
+
+        assertThat(NodeAdmin.of(nodes.a()).keys().list()).hasSize(1);
+    }
+
+    @Test
+    void theInitialKeyGetsItsNewSecret() throws Exception {
+        String renewed = "b".repeat(40);
+        startWithFile(1, options -> options.initialKey("advised", "a".repeat(40)));
+        nodes.stop("node-a");
+        nodes.start(1, options -> options.initialKey("advised", renewed));
+
+        follow("access remove advised", this::logged);
+        nodes.stop("node-a");
+        nodes.start(1, options -> options.initialKey("advised", renewed));
+
+        Terminal app = new Terminal().calling(nodes.a()).with("KEPLER_KEY", "kfs_advised_" + renewed);
+        assertThat(app.run("ls", "photos").lines()).containsExactly("a");
+    }
+
+    @Test
+    void aMissingBucketIsCreated() throws Exception {
+        nodes.start(1, AS_IS);
+        String[] put = {"put", Files.write(home.resolve("a"), CONTENT).toString(), "photos/a"};
+
+        follow("mb photos", () -> terminal().run(put).err());
+
+        assertThat(terminal().run(put).exitCode()).isZero();
+    }
+
+    @Test
+    void stoppedMirrorsGoOnOrAreRemoved() throws Exception {
+        try (KeplerNode offsite = KeplerNode.start(KeplerOptions.inMemory("offsite", InMemoryNetwork.create())
+                .httpPort(0)
+                .build())) {
+            offsite.cluster()
+                    .createBucket("photos", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            Bucket copies = offsite.cluster().bucket("photos");
+            Path targets = Files.writeString(home.resolve("targets.json"), """
+                    {"offsite": {"kind": "kepler", "url": "%s", "bucket": "photos"}}""".formatted(
+                            offsite.httpUri().orElseThrow()));
+            startWithFile(1, options -> options.targetsFile(targets));
+            printed("mirror add photos offsite");
+            await().atMost(LocalCluster.PATIENCE).until(() -> copies.exists("a"));
+
+            // The cluster is lost.
+            nodes.stop("node-a");
+            nodes.start(1, options -> options.targetsFile(targets).dataDirectory(home.resolve("new")));
+            printed("mb photos other");
+            printed("mirror add photos offsite");
+            follow("mirror restore", () -> printed("mirror list"));
+            follow("mirror adopt", () -> printed("mirror list"));
+            assertHealthyWithFile("node-a");
+            nodes.a().cluster().bucket("photos").put("b", CONTENT);
+            await().atMost(LocalCluster.PATIENCE).until(() -> copies.exists("b"));
+
+            // A second bucket is sent to the same place.
+            printed("mirror add other offsite");
+            follow("mirror remove other", () -> printed("mirror list"));
+
+            // The bucket is deleted.
+            printed("rb --force photos");
+            follow("mirror remove photos", () -> printed("mirror list"));
+            await().atMost(LocalCluster.PATIENCE)
+                    .until(() -> ClusterAdmin.of(nodes.a().cluster())
+                            .mirrors()
+                            .list()
+                            .isEmpty());
+        }
+    }
+}
