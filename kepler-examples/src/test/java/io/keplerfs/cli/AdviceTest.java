@@ -167,6 +167,35 @@ class AdviceTest {
     }
 
     @Test
+    void aNodeWithoutItsChunksFetchesThem() throws Exception {
+        startWithFile(3, AS_IS);
+        nodes.stop("node-c");
+        MoreFiles.deleteRecursively(data.resolve("node-c/chunks"), RecursiveDeleteOption.ALLOW_INSECURE);
+        Path marker = data.resolve("node-c/chunks.lost");
+        assertThat(catchThrowable(() -> nodes.start("node-c", AS_IS))).hasMessageContaining(marker.toString());
+
+        Files.createFile(marker);
+        nodes.start("node-c", AS_IS);
+
+        assertHealthyWithFile("node-c");
+    }
+
+    @Test
+    void aSurvivorAmongReplacementsIsForced() throws Exception {
+        startWithFile(3, AS_IS);
+        nodes.close();
+        nodes.start("node-b", options -> options.dataDirectory(home.resolve("new-b")));
+        nodes.awaitHealthy();
+        nodes.start("node-c", options -> options.dataDirectory(home.resolve("new-c")));
+        nodes.awaitHealthy();
+        nodes.start("node-a", AS_IS);
+
+        follow("force-view", () -> nodes.node("node-b").health().reason());
+
+        assertHealthyWithFile("node-b");
+    }
+
+    @Test
     void aDrainedNodeIsKept() throws Exception {
         startWithFile(4, AS_IS);
         KeplerNode drained = nodes.node("node-d");
