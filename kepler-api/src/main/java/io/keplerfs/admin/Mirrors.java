@@ -37,7 +37,11 @@ public interface Mirrors {
 
     /**
      * Copies the files of a bucket to a target, and from then on each change. If that mirror exists with these options, nothing
-     * changes, and a pause stays. The call does not ask the target: {@link #list} tells whether that takes the files.
+     * changes, and a pause stays.
+     *
+     * <p>The call stores the mirror, and then tries the target for up to 8 seconds. What is wrong there is no exception, because the
+     * mirror begins by itself once the cause is removed. The result has it as its {@linkplain FollowerStatus#problem problem}: with the
+     * state {@code STOPPED} if the target refuses, {@code RETRYING} if it is down, and {@code STARTING} if this node lacks the target.
      *
      * @throws io.keplerfs.NotFoundException if the bucket does not exist, or no node has the target
      * @throws io.keplerfs.InvalidRequestException if the target takes no mirrors, or not this bucket

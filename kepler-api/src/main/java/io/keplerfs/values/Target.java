@@ -1,13 +1,12 @@
 package io.keplerfs.values;
 
-import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.Excerpt;
-import io.keplerfs.text.HostText;
 import io.keplerfs.text.PathText;
-import io.keplerfs.text.SizeText;
+import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.Words;
 import java.net.URI;
-import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,9 +28,6 @@ import java.util.stream.Stream;
  * <p>Each method that makes a target throws an IllegalArgumentException that names the target and the field, and repeats no secret.
  */
 public final class Target {
-    /** With less, a server ends the request before one chunk has arrived. */
-    private static final long LEAST_BYTES_PER_SECOND = 10_000;
-
     private static final String KIND = "kind";
     private static final String URL = "url";
     private static final String BUCKET = "bucket";
@@ -41,17 +38,30 @@ public final class Target {
     private static final String BANDWIDTH = "bandwidth";
     private static final String CA_FILE = "caFile";
     private static final String BUCKETS = "buckets";
+    private static final String SESSION_TOKEN = "sessionToken";
+    private static final String AUTHORIZATION = "authorization";
+    private static final String STORAGE_CLASS = "storageClass";
+    private static final String ENCRYPTION = "encryption";
+    private static final String KMS_KEY_ID = "kmsKeyId";
+    private static final String PROXY = "proxy";
+
+    private static final List<String> CREDENTIALS = List.of(KEY_ID, KEY_SECRET, SECRET, SESSION_TOKEN, AUTHORIZATION);
+
+    /** Without these no file goes to another place or with less protection, so an empty one counts as absent. */
+    private static final List<String> MAY_BE_EMPTY = List.of(KEY_ID, KEY_SECRET, REGION, BANDWIDTH, CA_FILE);
 
     /** What answers at the address. */
     public enum Kind {
         /** Any server with the API of S3. It takes mirrors. */
-        S3(List.of(URL, KEY_ID, KEY_SECRET), List.of(BUCKET, REGION)),
+        S3(
+                List.of(URL, KEY_ID, KEY_SECRET),
+                List.of(BUCKET, REGION, SESSION_TOKEN, STORAGE_CLASS, ENCRYPTION, KMS_KEY_ID)),
 
         /** The HTTP gateways of another KeplerFS cluster. It takes mirrors. */
         KEPLER(List.of(URL), List.of(BUCKET, KEY_ID, KEY_SECRET)),
 
         /** A receiver of events. */
-        WEBHOOK(List.of(URL, SECRET), List.of());
+        WEBHOOK(List.of(URL, SECRET), List.of(AUTHORIZATION));
 
         @SuppressWarnings("ImmutableEnumChecker") // the lists cannot be changed
         private final List<String> needed;
@@ -61,7 +71,7 @@ public final class Target {
 
         Kind(List<String> needed, List<String> optional) {
             this.needed = needed;
-            this.allowed = Stream.of(List.of(KIND), needed, optional, List.of(BANDWIDTH, CA_FILE, BUCKETS))
+            this.allowed = Stream.of(List.of(KIND), needed, optional, List.of(BANDWIDTH, CA_FILE, BUCKETS, PROXY))
                     .flatMap(List::stream)
                     .toList();
         }
@@ -80,18 +90,29 @@ public final class Target {
     private final Optional<Long> bytesPerSecond;
     private final Optional<Path> caFile;
     private final List<String> buckets;
+    private final Optional<URI> proxy;
+    private final Optional<String> storageClass;
+    private final Optional<String> encryption;
+    private final TargetCredentials ownCredentials;
+    private final Optional<Supplier<TargetCredentials>> supplier;
 
-    private Target(String name, Map<String, String> given) {
+    private Target(String name, Map<String, String> given, Optional<Supplier<TargetCredentials>> supplier) {
+        this.supplier = supplier;
         this.name = checkName(name);
         this.kind = kindIn(given);
         this.fields = knownFields(given);
-        this.urls = read(URL, kind == Kind.KEPLER ? Target::gateways : Target::address)
+        this.urls = read(URL, kind == Kind.KEPLER ? TargetText::gateways : TargetText::address)
                 .orElseThrow();
-        this.bucket = read(BUCKET, Target::bucketName);
-        this.bytesPerSecond = read(BANDWIDTH, Target::bandwidth);
+        this.bucket = read(BUCKET, kind == Kind.S3 ? TargetText::s3BucketName : TargetText::bucketName);
+        this.bytesPerSecond = read(BANDWIDTH, TargetText::bandwidth);
         this.caFile = read(CA_FILE, PathText::setting);
-        this.buckets = read(BUCKETS, Target::patterns).orElse(List.of("*"));
-        for (String field : List.of(KEY_ID, KEY_SECRET, REGION)) {
+        this.buckets = read(BUCKETS, TargetText::patterns).orElse(List.of("*"));
+        this.proxy = read(PROXY, TargetText::proxy);
+        this.storageClass = read(STORAGE_CLASS, TargetText::storageClass);
+        this.encryption =
+                read(ENCRYPTION, TargetText::encryption).or(() -> kmsKeyId().map(key -> TargetText.KMS));
+        this.ownCredentials = credentialsInFields();
+        for (String field : List.of(REGION, KMS_KEY_ID)) {
             if (!fields.getOrDefault(field, "").matches("[!-~]*")) {
                 throw refusal("field '" + field + "' may have only printable ASCII characters, and no spaces");
             }
@@ -100,12 +121,31 @@ public final class Target {
             throw refusal("the fields '" + KEY_ID + "' and '" + KEY_SECRET + "' work only together");
         } else if (kind == Kind.S3 && url().getRawQuery() != null) {
             throw refusal("field 'url' takes no query");
+        } else if (kmsKeyId().isPresent() && !encryption.orElseThrow().startsWith(TargetText.KMS)) {
+            throw refusal("field 'kmsKeyId' works only with the encryption aws:kms");
+        }
+    }
+
+    private TargetCredentials credentialsInFields() {
+        List<String> values = Stream.of(
+                        KEY_ID, kind == Kind.WEBHOOK ? SECRET : KEY_SECRET, SESSION_TOKEN, AUTHORIZATION)
+                .map(field -> read(field, Placeholders::secret).orElse(""))
+                .toList();
+        try {
+            return new TargetCredentials(values.get(0), values.get(1), values.get(2), values.get(3));
+        } catch (IllegalArgumentException refused) {
+            throw refusal(String.valueOf(refused.getMessage()));
         }
     }
 
     /** A server with the API of S3, such as {@code https://s3.eu-central-1.amazonaws.com}. */
     public static Target s3(String name, String url, String accessKeyId, String secretAccessKey) {
         return of(name, Map.of(KIND, "s3", URL, url, KEY_ID, accessKeyId, KEY_SECRET, secretAccessKey));
+    }
+
+    /** A server with the API of S3, with credentials that change. See {@link #withCredentials}. */
+    public static Target s3(String name, String url, Supplier<TargetCredentials> credentials) {
+        return new Target(name, Map.of(KIND, "s3", URL, url), Optional.of(credentials));
     }
 
     /**
@@ -129,7 +169,7 @@ public final class Target {
      * @param name 1 to 63 letters, digits, {@code .}, {@code _} or {@code -}, the first a letter or digit
      */
     public static Target of(String name, Map<String, String> fields) {
-        return new Target(name, fields);
+        return new Target(name, fields, Optional.empty());
     }
 
     /** Sets {@link #bucket()}. */
@@ -157,10 +197,48 @@ public final class Target {
         return with(BUCKETS, String.join(",", patterns));
     }
 
+    /** Sets {@link #proxy()}, such as {@code http://proxy.example.com:3128}. It may have a user and a password. */
+    public Target withProxy(String url) {
+        return with(PROXY, url);
+    }
+
+    /** Sets {@link #storageClass()}, such as {@code STANDARD_IA}. */
+    public Target withStorageClass(String value) {
+        return with(STORAGE_CLASS, value);
+    }
+
+    /** Sets {@link #encryption()}: {@code AES256} or {@code SSE-S3}, {@code aws:kms} or {@code SSE-KMS}, or {@code aws:kms:dsse}. */
+    public Target withEncryption(String value) {
+        return with(ENCRYPTION, value);
+    }
+
+    /** Sets {@link #kmsKeyId()}. The encryption is then {@code aws:kms} by default. */
+    public Target withKmsKeyId(String value) {
+        return with(KMS_KEY_ID, value);
+    }
+
+    /** Sets the session token of temporary credentials. {@link #withCredentials} takes one that changes. */
+    public Target withSessionToken(String value) {
+        return with(SESSION_TOKEN, value);
+    }
+
+    /** Sets the {@code Authorization} header of a webhook, such as {@code Bearer abc}. */
+    public Target withAuthorization(String value) {
+        return with(AUTHORIZATION, value);
+    }
+
+    /**
+     * Takes the credentials from a supplier, in place of the fields. Several threads ask it, before each request, so it should cache
+     * them. It may block. While it throws, mirrors and webhooks wait as for a target that is down, and lose nothing.
+     */
+    public Target withCredentials(Supplier<TargetCredentials> credentials) {
+        return new Target(name, fields, Optional.of(credentials));
+    }
+
     private Target with(String field, String value) {
         Map<String, String> changed = new HashMap<>(fields);
         changed.put(field, value);
-        return new Target(name, changed);
+        return new Target(name, changed, supplier);
     }
 
     /** The name by which mirrors and webhooks refer to it. */
@@ -188,14 +266,46 @@ public final class Target {
         return bucket;
     }
 
-    /** The id of the access key there. Empty if there is none. */
+    /** The id of the access key there, as the target was made with it. Empty if there is none. */
     public String accessKeyId() {
-        return fields.getOrDefault(KEY_ID, "");
+        return ownCredentials.accessKeyId();
     }
 
-    /** The secret of the access key, or the one that signs events. Empty if there is none. */
+    /** The secret of the access key, or the one that signs events, as the target was made with it. Empty if there is none. */
     public String secret() {
-        return fields.getOrDefault(kind == Kind.WEBHOOK ? SECRET : KEY_SECRET, "");
+        return ownCredentials.secret();
+    }
+
+    /** The credentials for the next request. This calls the supplier, if the target has one, and throws what that throws. */
+    public TargetCredentials credentials() {
+        return supplier.isPresent() ? supplier.get().get() : ownCredentials;
+    }
+
+    /** The HTTP proxy for all requests. Without one, the proxy settings of the JVM apply. Its user and password are secret. */
+    public Optional<URI> proxy() {
+        return proxy;
+    }
+
+    /** The {@code user:password} of the {@link #proxy()}, without percent-encoding. Empty if there is none. */
+    public String proxyLogin() {
+        String authority = proxy.map(URI::getRawAuthority).orElse("");
+        String login = authority.substring(0, Math.max(0, authority.lastIndexOf('@')));
+        return URLDecoder.decode(login.replace("+", "%2B"), StandardCharsets.UTF_8);
+    }
+
+    /** The storage class of the copies at an S3 server. The mirror's own objects have the default class of the bucket. */
+    public Optional<String> storageClass() {
+        return storageClass;
+    }
+
+    /** The value of the header {@code x-amz-server-side-encryption} for every object. */
+    public Optional<String> encryption() {
+        return encryption;
+    }
+
+    /** The id, alias or ARN of the key for SSE-KMS. */
+    public Optional<String> kmsKeyId() {
+        return Optional.ofNullable(fields.get(KMS_KEY_ID));
     }
 
     /** The region for which requests to S3 are signed, if the operator has named one. */
@@ -257,15 +367,28 @@ public final class Target {
                 throw refusal("field '" + field + "' is given twice");
             }
         });
-        // An empty list of buckets must not allow all of them.
         known.entrySet()
-                .removeIf(field -> field.getValue().isEmpty() && !field.getKey().equals(BUCKETS));
+                .removeIf(field -> field.getValue().isEmpty()
+                        && (MAY_BE_EMPTY.contains(field.getKey()) || kind.needed.contains(field.getKey())));
         List<String> missing = new ArrayList<>(kind.needed);
         missing.removeAll(known.keySet());
+        if (supplier.isPresent()) {
+            missing.removeAll(CREDENTIALS);
+        }
         if (!missing.isEmpty()) {
             throw refusal("field '" + missing.get(0) + "' is missing or empty");
         }
+        new TreeMap<>(known).forEach(this::requireValue);
         return Map.copyOf(known);
+    }
+
+    private void requireValue(String field, String value) {
+        if (value.isEmpty() && !field.equals(BUCKETS)) {
+            throw refusal("field '" + field
+                    + "' is empty, perhaps because a variable is not set. Give a value, or leave" + " the field out");
+        } else if (!CREDENTIALS.contains(field)) {
+            Words.named("target '" + name + "': field '" + field + "'", () -> Placeholders.requireNone(value));
+        }
     }
 
     private static String plain(String field) {
@@ -284,67 +407,7 @@ public final class Target {
         return new IllegalArgumentException("target '" + name + "': " + problem);
     }
 
-    private static List<URI> gateways(String text) {
-        if (text.contains("@")) {
-            throw new IllegalArgumentException("it takes no user and no password");
-        }
-        return HostText.urls(text).stream()
-                .flatMap(url -> address(url.toString()).stream())
-                .toList();
-    }
-
-    /** No message and no cause repeats the text, because it may have a token. */
-    private static List<URI> address(String text) {
-        String needed = "an address such as https://example.com:9000 is needed";
-        try {
-            URI url = new URI(text.replaceFirst("(?i)^https:", "https:").replaceFirst("(?i)^http:", "http:"));
-            if (url.getRawUserInfo() != null) {
-                throw new IllegalArgumentException("it takes no user and no password");
-            } else if (!String.valueOf(url.getScheme()).matches("https?")
-                    || url.getHost() == null
-                    || url.getPort() > 65_535
-                    || url.getRawFragment() != null) {
-                throw new IllegalArgumentException(needed);
-            }
-            return List.of(url);
-        } catch (URISyntaxException unusedBecauseItQuotes) {
-            throw new IllegalArgumentException(needed);
-        }
-    }
-
-    private static String bucketName(String text) {
-        String name = BucketAndKey.bucketOnly(text);
-        if (!BucketAndKey.isBucketName(name)) {
-            throw new IllegalArgumentException("'" + Excerpt.of(name) + "'" + BucketAndKey.NO_BUCKET_NAME);
-        }
-        return name;
-    }
-
-    private static long bandwidth(String text) {
-        if (text.matches("[0-9._]+")) {
-            throw new IllegalArgumentException("it needs a unit, such as 20MB/s");
-        }
-        long bytes = SizeText.DECIMAL.bytesPerSecond(text, 1);
-        if (bytes < LEAST_BYTES_PER_SECOND) {
-            throw new IllegalArgumentException("at least 10kB/s are needed. Leave the field out for no limit");
-        }
-        return bytes;
-    }
-
-    private static List<String> patterns(String text) {
-        List<String> patterns = Words.list(text);
-        if (patterns.isEmpty()) {
-            throw new IllegalArgumentException("it names no bucket. Leave the field out to allow all");
-        }
-        for (String pattern : patterns) {
-            if (!BucketAndKey.isBucketName(pattern) && !pattern.matches("[a-z0-9.-]{0,62}\\*")) {
-                throw new IllegalArgumentException("'" + Excerpt.of(pattern)
-                        + "' names no buckets. Write the name of a bucket, or the start of names such as logs-*");
-            }
-        }
-        return patterns;
-    }
-
+    /** Compares names and fields. A supplier of credentials does not count. */
     @Override
     public boolean equals(Object other) {
         return other instanceof Target target && name.equals(target.name) && fields.equals(target.fields);

@@ -47,10 +47,12 @@ final class Connections implements AutoCloseable {
 
     /** @param clock learns the time from each response */
     Connections(GatewayClock clock, Optional<Path> caFile) {
+        this(clock, trusting(caFile));
+    }
+
+    Connections(GatewayClock clock, OkHttpClient.Builder builder) {
         this.clock = clock;
-        client = caFile.map(GatewayTrust::trusting)
-                .orElseGet(OkHttpClient.Builder::new)
-                .connectionPool(new ConnectionPool(MAX_IDLE, IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        client = builder.connectionPool(new ConnectionPool(MAX_IDLE, IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .protocols(List.of(Protocol.HTTP_1_1))
                 .retryOnConnectionFailure(false)
                 .fastFallback(false) // it would connect on threads that the client cannot stop
@@ -61,6 +63,10 @@ final class Connections implements AutoCloseable {
                 .addInterceptor(this::begin)
                 .addNetworkInterceptor(Connections::connected)
                 .build();
+    }
+
+    static OkHttpClient.Builder trusting(Optional<Path> caFile) {
+        return caFile.map(GatewayTrust::trusting).orElseGet(OkHttpClient.Builder::new);
     }
 
     /** Sends a request that {@link GatewayRequest#at} made. The caller closes the response. */

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import io.keplerfs.text.UrlHost;
 import java.net.URI;
 import java.util.Locale;
 import okhttp3.HttpUrl;
@@ -13,7 +14,7 @@ record Gateway(HttpUrl base) {
         if (!scheme.equals("http") && !scheme.equals("https")) {
             throw refused(address, "it does not begin with http:// or https://", null);
         }
-        if (address.getHost() == null) {
+        if (UrlHost.of(address).isEmpty()) {
             throw refused(address, "it names no host", null);
         }
         HttpUrl base;

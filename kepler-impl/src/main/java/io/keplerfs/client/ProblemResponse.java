@@ -11,6 +11,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -66,6 +67,12 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     /** The exception for the caller. */
     KeplerException toException(GatewayRequest request, Gateway gateway, Response response) {
         String text = text(request, response.code());
+        Target target = response.request().tag(Target.class);
+        if (target != null) {
+            // Whoever reads the problem of a mirror has not made the call, and has two clusters to suspect.
+            text = "target " + target.name() + ": " + (text.startsWith(request.what()) ? "" : request.what() + ": ")
+                    + text;
+        }
         return outcome(request, response, text + " (status " + response.code() + " from " + gateway + ")");
     }
 

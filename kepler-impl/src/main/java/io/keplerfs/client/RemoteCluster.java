@@ -62,7 +62,7 @@ import java.util.random.RandomGenerator;
 public final class RemoteCluster
         implements KeplerCluster, ClusterAdmin, NodeMaintenance, Waiting.Direct<RemoteCluster> {
     /** See {@link KeplerCluster#onEvent}. */
-    private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
+    static final Duration POLL_PERIOD = Duration.ofSeconds(1);
 
     private final RequestFactory requests;
     private final GatewayClient client;

@@ -15,6 +15,7 @@ import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.FailedKey;
 import io.keplerfs.admin.FollowerStatus.Kind;
+import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.async.Futures;
@@ -36,8 +37,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Changes the rules of buckets for operators. It talks to no target and to no follower, so any node can serve it. Thread-safe, and never
- * blocks.
+ * Changes the rules of buckets for operators. It talks to no follower, so any node can serve it. Thread-safe, and never blocks.
  *
  * @param followed finds the buckets that have rules
  * @param targets those of this node, by name
@@ -46,8 +46,21 @@ public record MirrorAdmin(
         KeplerCluster cluster,
         Supplier<CompletableFuture<Set<String>>> followed,
         Map<String, Target> targets,
+        Trials trials,
         LongSupplier clusterMillis)
         implements Mirrors, WebhookOptions.Replacement {
+
+    /** What a trial has found, and the state in which that leaves the mirror. */
+    public record Problem(State state, String text) {}
+
+    /** Tries targets, and never blocks. */
+    public interface Trials {
+        /** For a node that sends to no target. */
+        Trials NONE = (target, source, options) -> completedFuture(Optional.empty());
+
+        /** Completes with nothing if the target would take the mirror. */
+        CompletableFuture<Optional<Problem>> run(Target target, BucketInfo source, MirrorOptions options);
+    }
 
     /** A cluster that has never had a target lacks the system bucket, and so answers after one read. */
     @Override
@@ -65,8 +78,44 @@ public record MirrorAdmin(
             return cluster.bucketInfoAsync(bucket)
                     .thenCompose(source -> checkAllowed(source, wanted))
                     .thenCompose(allowed -> change(bucket, settings -> add(settings, wanted)))
-                    .thenCompose(changed -> status(bucket, target));
+                    .thenCompose(source -> tried(source, wanted))
+                    .thenCompose(problem -> status(bucket, target).thenApply(status -> with(status, problem)));
         });
+    }
+
+    /** The rule is stored by then, so a target that is down delays the mirror and does not prevent it. */
+    private CompletableFuture<Optional<Problem>> tried(BucketInfo source, FollowRule wanted) {
+        Target own = targets.get(wanted.target());
+        if (FollowRule.in(source.settings(), wanted.target())
+                .filter(FollowRule::paused)
+                .isPresent()) {
+            return completedFuture(Optional.empty());
+        } else if (own == null) {
+            return completedFuture(Optional.of(new Problem(
+                    State.STARTING,
+                    "the target was not tried, because this node lacks it. See 'kepler mirror list', and name '"
+                            + wanted.target() + "' in TARGETS_FILE (targetsFile) of every node")));
+        }
+        return trials.run(own, source, wanted.mirrorOptions());
+    }
+
+    /** That a target was not tried matters only while no follower has anything to say. */
+    private static FollowerStatus with(FollowerStatus status, Optional<Problem> problem) {
+        return problem.filter(found -> found.state() != State.STARTING || status.state() == State.STARTING)
+                .map(found -> new FollowerStatus(
+                        status.bucket(),
+                        status.target(),
+                        status.kind(),
+                        found.state(),
+                        status.lag(),
+                        status.failedKeys(),
+                        status.changes(),
+                        status.bytes(),
+                        status.node(),
+                        found.text(),
+                        status.options(),
+                        status.filters()))
+                .orElse(status);
     }
 
     private CompletableFuture<?> checkAllowed(BucketInfo source, FollowRule wanted) {

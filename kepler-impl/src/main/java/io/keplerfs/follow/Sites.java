@@ -19,7 +19,7 @@ public final class Sites {
         Target target = link.target();
         String bucket = target.bucket().orElse(source);
         return switch (target.kind()) {
-            case KEPLER -> KeplerSite.connect(target, bucket);
+            case KEPLER -> KeplerSite.connect(link, bucket);
             case S3 -> new S3Site(link, bucket);
             case WEBHOOK ->
                 throw new IllegalArgumentException("target '" + target.name() + "' is a webhook, which holds no files");

@@ -100,6 +100,7 @@ public final class NodeParts {
     private volatile Optional<ClusterFounding> founding = Optional.empty();
 
     private volatile Map<String, Target> targets = Map.of();
+    private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
 
     /** @param jobs starts the jobs that work by themselves, in this order, on the loop */
     private record Repair(OwnershipChange ownershipChange, RepairControlServer server, List<Runnable> jobs) {}
@@ -264,7 +265,7 @@ public final class NodeParts {
     }
 
     MirrorAdmin mirrorAdmin(EmbeddedCluster files) {
-        return new MirrorAdmin(files, files::followedBuckets, targets, loop.time()::millis);
+        return new MirrorAdmin(files, files::followedBuckets, targets, trials, loop.time()::millis);
     }
 
     private EmbeddedCluster buildFiles(RepairContext replication, EmbeddedCluster.Admin admin) {
@@ -379,6 +380,11 @@ public final class NodeParts {
     /** Names the targets of this node, by name, so that a new mirror is checked against them. Thread-safe. */
     void useTargets(Map<String, Target> byName) {
         targets = byName;
+    }
+
+    /** Lets a new mirror try its target. Thread-safe. */
+    void useTrials(MirrorAdmin.Trials ofThisNode) {
+        trials = ofThisNode;
     }
 
     /** Answers the requests of other nodes. */

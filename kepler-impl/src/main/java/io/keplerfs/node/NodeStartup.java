@@ -29,6 +29,7 @@ import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.follow.FollowEnvironment;
 import io.keplerfs.follow.Followers;
+import io.keplerfs.follow.TargetTrials;
 import io.keplerfs.follow.targets.TargetsFile;
 import io.keplerfs.gateway.http.call.GatewayOptions;
 import io.keplerfs.node.host.AdvertisedHost;
@@ -218,12 +219,7 @@ final class NodeStartup {
 
     private Map<String, Target> targets() {
         Map<String, Target> targets = TargetsFile.merge(options.find(Settings.TARGETS_FILE), options.targets());
-        for (Target target : targets.values()) {
-            if (target.kind() == Target.Kind.KEPLER && !OptionalLibrary.OKHTTP.isUsable()) {
-                throw new IllegalStateException("target " + target
-                        + " cannot be used, because OkHttp is missing or too old. " + OptionalLibrary.OKHTTP.advice());
-            }
-        }
+        targets.values().forEach(OptionalLibrary::requireFor);
         return targets;
     }
 
@@ -241,6 +237,7 @@ final class NodeStartup {
                     threads.of("follow"),
                     random);
             closeStack.add(new Followers(environment, targets)).start();
+            parts.useTrials(closeStack.add(new TargetTrials(environment)));
         }
     }
 

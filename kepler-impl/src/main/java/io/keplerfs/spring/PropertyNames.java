@@ -70,7 +70,8 @@ final class PropertyNames {
     static boolean isSecret(String name) {
         return name.toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z]", "")
-                .matches("kepler(key|initialkeysecret|clustersecrets?|targets(.*(secret|secretaccesskey|url))?)");
+                .matches(
+                        "kepler(key|initialkeysecret|clustersecrets?|targets(.*(secret|secretaccesskey|url|sessiontoken|authorization|proxy))?)");
     }
 
     /** Returns the message with properties in place of the variables and builder methods that it names. */

@@ -4,6 +4,7 @@ import io.keplerfs.settings.Settings;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.TargetCredentials;
 import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
@@ -19,7 +20,7 @@ final class SecretMasking {
     @Bean
     SanitizingFunction keplerSanitizingFunction(KeplerProperties properties) {
         List<String> secrets = Stream.of(
-                        properties.targets().stream().map(Target::secret),
+                        properties.targets().stream().flatMap(SecretMasking::secretsOf),
                         SecretText.meant(properties.clusterSecrets()).stream(),
                         Stream.of("key", Settings.KEY_SECRET.name())
                                 .flatMap(name -> properties.get(name, String.class).stream())
@@ -31,5 +32,15 @@ final class SecretMasking {
                         || secrets.stream().anyMatch(String.valueOf(data.getValue())::contains)
                 ? data.withSanitizedValue()
                 : data;
+    }
+
+    /** A variable often has the token alone, and the property puts the scheme before it. */
+    private static Stream<String> secretsOf(Target target) {
+        TargetCredentials credentials = target.credentials();
+        return Stream.of(
+                credentials.secret(),
+                credentials.sessionToken(),
+                credentials.authorization().replaceFirst("^\\S+ +", ""),
+                target.proxyLogin().replaceFirst("^[^:]*:?", ""));
     }
 }

@@ -152,7 +152,7 @@ public final class MirrorCommand extends ClientCommand implements ErrorReport.Wi
         return copyActions.advice(failure);
     }
 
-    /** It watches the first attempt, because only the node that sends can tell whether the target takes the mirror. */
+    /** It also watches the first attempt, because the node that sends may be another one than the one that has tried the target. */
     private ExitCode add(Mirrors mirrors, Output output) throws IOException {
         FollowerStatus status = mirrors.add(
                 bucket, target, MirrorOptions.defaults().withDeletes(!noDeletes).withHistory(!noHistory));
@@ -165,6 +165,8 @@ public final class MirrorCommand extends ClientCommand implements ErrorReport.Wi
         if (status.state() == State.STOPPED) {
             output.note("The mirror is added, and begins when the cause is removed.");
             return ExitCode.FAILED;
+        } else if (status.state() == State.RETRYING) {
+            output.note("The mirror is added, and keeps trying the target. Until that succeeds, there is no backup.");
         }
         return ExitCode.OK;
     }

@@ -13,10 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The certificates that one end of a TLS connection trusts. */
 public record Authorities(List<X509Certificate> certificates) {
+    public static Authorities ofJvm() throws GeneralSecurityException {
+        return new Authorities(List.of(trustManagerOf(null).getAcceptedIssuers()));
+    }
+
     /** Those of a PEM file and those of the JVM. */
     public static Authorities ofJvmAnd(Path file) throws IOException, GeneralSecurityException {
         List<X509Certificate> all = new ArrayList<>(Pem.read(file).certificates());
-        all.addAll(List.of(trustManagerOf(null).getAcceptedIssuers()));
+        all.addAll(ofJvm().certificates());
         return new Authorities(List.copyOf(all));
     }
 

@@ -216,17 +216,25 @@ final class ClaimGuard {
             return;
         }
         MirrorClaim claim = found.get().claim();
-        if (!claim.bucket().equals(source.name())) {
-            throw new OperatorNeededException("the target holds the mirror of " + claim.owner()
-                    + ". Each bucket needs its own bucket at the target. Run 'kepler mirror remove " + source.name()
-                    + " " + link.target().name() + "', and use another target, or one without the field 'bucket'");
-        } else if (!claim.isOf(source)) {
-            throw stop("the target holds the mirror of " + claim.owner() + ", and this bucket was made at "
-                    + source.createdAt());
-        } else if (!known.has(claim.mark())) {
+        requireClaimOf(source, claim, link.target().name());
+        if (!known.has(claim.mark())) {
             throw wentBack("the target was written by a later state of this bucket, or by a copy of this cluster");
         }
         requireSameHistory(claim);
+    }
+
+    static void requireClaimOf(BucketInfo source, MirrorClaim claim, String target) throws OperatorNeededException {
+        if (!claim.bucket().equals(source.name())) {
+            throw new OperatorNeededException("the target holds the mirror of " + claim.owner()
+                    + ". Each bucket needs its own bucket at the target. Run 'kepler mirror remove " + source.name()
+                    + " " + target + "', and use another target, or one without the field 'bucket'");
+        } else if (!claim.isOf(source)) {
+            throw stop(
+                    "the target holds the mirror of " + claim.owner() + ", and this bucket was made at "
+                            + source.createdAt(),
+                    source,
+                    target);
+        }
     }
 
     private void requireEmptySite() throws IOException {
@@ -248,7 +256,10 @@ final class ClaimGuard {
     }
 
     private OperatorNeededException stop(String why) {
-        String target = link.target().name();
+        return stop(why, source, link.target().name());
+    }
+
+    static OperatorNeededException stop(String why, BucketInfo source, String target) {
         return new OperatorNeededException(why + ". 'kepler mirror restore " + target + " " + source.name()
                 + "' fetches the target's files, and 'kepler mirror adopt " + source.name() + " " + target
                 + "' lets this mirror write there");

@@ -3,7 +3,6 @@ package io.keplerfs.follow.mirror;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CopyAccess;
-import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -16,16 +15,17 @@ import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
+import io.keplerfs.client.TargetClient;
 import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * A bucket of another KeplerFS cluster. A copy is an ordinary file with the type, metadata, notes and parts of the original. One more
@@ -46,23 +46,20 @@ public final class KeplerSite implements Site {
     }
 
     /** Sends no request yet. */
-    public static KeplerSite connect(Target target, String bucket) throws OperatorNeededException {
+    public static KeplerSite connect(TargetLink link, String bucket) throws OperatorNeededException {
+        Target target = link.target();
         // The client would quote such an address, and every reader of the bucket sees the problem of its mirror.
         if (target.urls().stream().anyMatch(url -> !url.getRawPath().matches("/?") || url.getRawQuery() != null)) {
             throw new OperatorNeededException(
                     "target " + target + " cannot be used: its url has more than scheme, host and port");
         }
-        Credentials key = target.accessKeyId().isEmpty()
-                ? Credentials.NONE
-                : Credentials.of(target.accessKeyId(), target.secret());
-        String urls = target.urls().stream().map(URI::toString).collect(Collectors.joining(","));
         try {
             return new KeplerSite(
-                    KeplerCluster.connect(
-                            urls, target.caFile().map(key::trusting).orElse(key)),
+                    TargetClient.connect(
+                            target, link::credentials, link.threads(), link.clock()::nanoTime, link.random()),
                     bucket);
         } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException unusable) {
-            // OkHttp is missing, or the file of authorities cannot be read.
+            // The file of authorities cannot be read.
             OperatorNeededException failure =
                     new OperatorNeededException("target " + target + " cannot be used: " + unusable.getMessage());
             failure.initCause(unusable);
@@ -73,6 +70,11 @@ public final class KeplerSite implements Site {
     @Override
     public boolean keepsVersions() throws KeplerException {
         return cluster.bucketInfo(bucket.name()).settings().versioning() == BucketSettings.Versioning.ON;
+    }
+
+    @Override
+    public void tryWriting() throws KeplerException {
+        bucket.beginParts(OWN_PREFIX + "trial", PutOptions.defaults()).abort();
     }
 
     @Override

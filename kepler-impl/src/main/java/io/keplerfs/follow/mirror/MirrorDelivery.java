@@ -10,7 +10,6 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.targets.KeyRefusedException;
-import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,11 +54,7 @@ public final class MirrorDelivery implements Delivery {
     }
 
     private void requireHistory() throws IOException {
-        if (options.deletes() && options.history() && !site.keepsVersions()) {
-            throw new OperatorNeededException(
-                    "the bucket at the target keeps no versions, so a delete would destroy the copy"
-                            + " too. Turn versioning on there, or add the mirror with --no-deletes or --no-history");
-        }
+        MirrorTrial.requireHistory(site, options);
     }
 
     @Override

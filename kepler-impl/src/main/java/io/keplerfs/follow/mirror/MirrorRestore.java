@@ -31,7 +31,7 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
 
     MirrorCopy.Report run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
-            throw new InvalidRequestException("the bucket at the target keeps no versions, so it has no earlier state");
+            throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
         }
         Optional<MirrorClaim> claim = walk.insist(() -> SiteCopy.claimAt(site));
         Optional<String> other = claim.map(MirrorClaim::bucket).filter(owner -> !owner.equals(name));

@@ -30,8 +30,16 @@ public interface Site extends AutoCloseable {
     /** A site may keep objects of its own below this prefix. The mirror gives it no such key, and passes over them in listings. */
     String OWN_PREFIX = ".kepler/notes/";
 
-    /** Whether a put or a delete leaves the earlier version in place. */
+    /** Whether a put or a delete leaves the earlier version in place. False also if the site does not tell. */
     boolean keepsVersions() throws IOException;
+
+    /** Says for an operator why {@link #keepsVersions} was false. */
+    default String whyNoVersions() {
+        return "the bucket at the target keeps no versions";
+    }
+
+    /** Fails as a put would for the access key or the options of the target. It leaves no file and no version. */
+    default void tryWriting() throws IOException {}
 
     /**
      * Describes a file. Empty if there is none, or if it is a delete marker.

@@ -6,7 +6,7 @@ import java.util.Optional;
  * Names the files at a site. A copy has the key of its file. Only a file below {@code .kepler/} moves to {@code .kepler/files/}, so
  * that it cannot replace the claim. The copies keep the order of their files.
  */
-final class SiteKeys {
+public final class SiteKeys {
     static final String CLAIM = ".kepler/claim";
 
     private static final String RESERVED = ".kepler/";
@@ -14,12 +14,12 @@ final class SiteKeys {
 
     private SiteKeys() {}
 
-    static String ofCopy(String key) {
+    public static String ofCopy(String key) {
         return key.startsWith(RESERVED) ? MOVED + key.substring(RESERVED.length()) : key;
     }
 
     /** The key in the source. Empty for the claim, and for the site's own objects. */
-    static Optional<String> ofFile(String siteKey) {
+    public static Optional<String> ofFile(String siteKey) {
         if (siteKey.startsWith(MOVED)) {
             return Optional.of(RESERVED + siteKey.substring(MOVED.length()));
         }

@@ -60,13 +60,15 @@ record DescriptionHeader(S3Sender sender) {
     String keep(byte[] bytes) throws IOException {
         String hash = Hashing.sha256().hashBytes(bytes).toString();
         if (!ObjectHead.of(sender, Site.OWN_PREFIX + hash, Optional.empty()).exists()) {
-            sender.headers(SiteRequest.of("PUT", Site.OWN_PREFIX + hash).withBody(bytes));
+            sender.headers(SiteRequest.of("PUT", Site.OWN_PREFIX + hash)
+                    .withHeaders(sender.storageHeaders(false))
+                    .withBody(bytes));
         }
         return hash;
     }
 
     Description read(HttpHeaders headers) throws IOException {
-        Optional<String> value = headers.firstValue(NAME);
+        Optional<String> value = ObjectHead.metadata(headers, NAME);
         if (value.isEmpty()) {
             return ofForeignObject(headers);
         } else if (!value.get().startsWith(FORMAT)) {

@@ -34,7 +34,16 @@ final class ErrorAnswer extends IOException {
             "XAmzContentSHA256Mismatch");
 
     private static final Set<String> OF_THE_ACCESS_KEY = Set.of(
-            "AuthorizationHeaderMalformed", "ExpiredToken", "InvalidToken", "InvalidAccessKeyId", "InvalidRegion");
+            "AuthorizationHeaderMalformed",
+            "ExpiredToken",
+            "InvalidToken",
+            "InvalidTokenId",
+            "TokenRefreshRequired",
+            "InvalidAccessKeyId",
+            "InvalidRegion",
+            "InvalidRegionName",
+            "InvalidAuthentication",
+            "MalformedSecurityHeader");
 
     private static final Set<String> OF_A_CONDITION = Set.of(
             "PreconditionFailed", "ConditionalRequestConflict", "OperationAborted", "NoSuchKey", "NoSuchVersion");
@@ -45,6 +54,7 @@ final class ErrorAnswer extends IOException {
             "MetadataTooLarge",
             "InvalidURI",
             "InvalidObjectState",
+            "InvalidObjectName",
             "XMinioInvalidObjectName",
             "XMinioInvalidResourceName",
             "XMinioObjectExistsAsDirectory",
@@ -57,8 +67,8 @@ final class ErrorAnswer extends IOException {
     private final transient Xml document;
 
     /** @param document the element Error, which has no children if the answer has none */
-    ErrorAnswer(String method, int status, HttpHeaders headers, Xml document) {
-        super(method + " got " + status + words(document));
+    ErrorAnswer(SiteRequest request, int status, HttpHeaders headers, Xml document) {
+        super(request.describe() + " got " + status + words(document));
         this.status = status;
         this.code = document.text("Code").orElse("").strip();
         this.headers = headers;
@@ -67,7 +77,8 @@ final class ErrorAnswer extends IOException {
 
     private static String words(Xml document) {
         String words = document.text("Code").map(code -> " " + code).orElse("")
-                + document.text("Message").map(message -> ": " + message).orElse("");
+                + document.text("Message").map(message -> ": " + message).orElse("")
+                + document.text("Details").map(details -> " " + details).orElse(""); // Google gives its reason there
         return Excerpt.of(CharMatcher.javaIsoControl().replaceFrom(words, ' '), MAX_MESSAGE_LENGTH);
     }
 
@@ -91,6 +102,16 @@ final class ErrorAnswer extends IOException {
 
     boolean isNotImplemented() {
         return status == 501 || is("NotImplemented");
+    }
+
+    /** Whether the server does not know the call, or denies it to this key. Other calls may work. */
+    boolean isRefusedCall() {
+        return isNotImplemented() || (status / 100 == 4 && !isPassing() && !is("NoSuchBucket"));
+    }
+
+    /** Whether other credentials could help. */
+    boolean isOfCredentials() {
+        return status == 401 || status == 403 || OF_THE_ACCESS_KEY.contains(code);
     }
 
     /** Whether one file may be the cause as well as the whole target: a policy can deny a prefix, and a server can fail at a name. */
@@ -145,17 +166,30 @@ final class ErrorAnswer extends IOException {
             return UnavailableException.noSpace(site + " is full: " + getMessage(), this);
         } else if (status == 412 || OF_A_CONDITION.contains(code) || is("NoSuchUpload")) {
             return new PreconditionFailedException(site + " has changed meanwhile: " + getMessage(), this);
+        } else if (is("InvalidObjectState")) {
+            return new InvalidRequestException(
+                    "the object is archived in " + site
+                            + ". Restore it there first, as with 'aws s3api restore-object',"
+                            + " wait until it can be read, and repeat the call: " + getMessage(),
+                    this);
+        } else if (status == 407) {
+            return new ForbiddenException(
+                    "the proxy of " + site
+                            + " refuses the login. Give it in the field 'proxy'. For https, also start Java"
+                            + " with -Djdk.http.auth.tunneling.disabledSchemes= : " + getMessage(),
+                    this);
         } else if (status == 413 || status == 414 || OF_THE_FILE.contains(code)) {
             return asRefusedFile(site);
         } else if (is("NoSuchBucket")) {
-            return new NotFoundException(site + " does not exist. Create it there, with versioning", this);
+            return new NotFoundException(
+                    site + " does not exist. Create it there, with versioning: " + getMessage(), this);
         } else if (status / 100 == 3) {
             String advice = region().map(region -> "Give the target the url of the region " + region)
                     .orElse("Check the url of the target");
             return new UnavailableException(
                     site + " answers with a redirect, which a mirror does not follow. " + advice + ": " + getMessage(),
                     this);
-        } else if (status == 401 || status == 403 || OF_THE_ACCESS_KEY.contains(code)) {
+        } else if (isOfCredentials()) {
             return new ForbiddenException(site + " refuses the access key: " + getMessage(), this);
         }
         return new UnavailableException(site + " is not available: " + getMessage(), retryAfter(), this);

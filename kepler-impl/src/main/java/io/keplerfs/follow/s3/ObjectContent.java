@@ -47,13 +47,14 @@ record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Des
         } else if (!isWhole
                 && !answer.headers().firstValue("Content-Range").orElse("").startsWith("bytes " + range + "/")) {
             answer.body().close();
-            throw sender.unavailable(new IOException("it has answered with other bytes than the range " + range));
+            throw sender.unavailable(get, new IOException("it has answered with other bytes than the range " + range));
         }
         return answer.body();
     }
 
     private PreconditionFailedException changed() {
-        return new PreconditionFailedException("the object in " + site + " has changed while it was read");
+        return new PreconditionFailedException(
+                "the object in " + site + " has changed while it was read: " + get.describe());
     }
 
     private final class Range extends InputStream {
@@ -87,7 +88,7 @@ record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Des
                 } catch (IOException broken) {
                     close();
                     if (attempt == S3Sender.MAX_ATTEMPTS) {
-                        throw sender.unavailable(broken);
+                        throw sender.unavailable(get, broken);
                     }
                 }
             }

@@ -17,13 +17,18 @@ record ObjectHead(int status, HttpHeaders headers) {
         return new ObjectHead(answer.statusCode(), answer.headers());
     }
 
+    /** Google may answer with its own prefix. */
+    static Optional<String> metadata(HttpHeaders headers, String name) {
+        return headers.firstValue(name).or(() -> headers.firstValue(name.replace("x-amz-", "x-goog-")));
+    }
+
     static boolean isMarker(HttpHeaders headers) {
         return headers.firstValue("x-amz-delete-marker").filter("true"::equals).isPresent();
     }
 
     /** SeaweedFS also answers for a folder, which has no ETag of a content. */
     boolean exists() {
-        return status / 100 == 2 && (headers.firstValue(ORIGIN).isPresent() || !isFolder());
+        return status / 100 == 2 && (metadata(headers, ORIGIN).isPresent() || !isFolder());
     }
 
     private boolean isFolder() {
@@ -32,16 +37,18 @@ record ObjectHead(int status, HttpHeaders headers) {
                         || headers.firstValue("Content-Type").orElse("").contains("directory"));
     }
 
-    /** With its quotes. */
+    /** With its quotes. Cloudflare marks it as weak in some answers. */
     String etag() {
-        return headers.firstValue("ETag").orElse("");
+        return headers.firstValue("ETag").orElse("").replaceFirst("^W/", "");
     }
 
     long sizeBytes() {
-        return headers.firstValueAsLong("Content-Length").orElse(0);
+        return headers.firstValueAsLong("Content-Length")
+                .orElseGet(() ->
+                        headers.firstValueAsLong("x-goog-stored-content-length").orElse(0));
     }
 
     Optional<Origin> origin() {
-        return headers.firstValue(ORIGIN).flatMap(Origin::parse);
+        return metadata(headers, ORIGIN).flatMap(Origin::parse);
     }
 }

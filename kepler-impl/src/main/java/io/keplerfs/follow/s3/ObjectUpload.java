@@ -8,6 +8,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.mirror.SiteKeys;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.RoundingMode;
@@ -55,7 +56,7 @@ final class ObjectUpload {
     /** @param seen the ETag that the object must have, or empty if there must be none */
     void put(String name, Origin origin, Site.Content content, Optional<String> seen) throws IOException {
         long partBytes = partBytes(content.sizeBytes(), leastPartBytes);
-        Map<String, String> headers = new HashMap<>();
+        Map<String, String> headers = new HashMap<>(sender.storageHeaders(isCopy(name)));
         headers.put(ObjectHead.ORIGIN, origin.toText());
         headers.put(DescriptionHeader.NAME, new DescriptionHeader(sender).store(content.description()));
         // This header only serves other readers of the copy. SeaweedFS would make a folder of some types.
@@ -68,6 +69,11 @@ final class ObjectUpload {
         } else {
             inParts(name, headers, content, partBytes, seen);
         }
+    }
+
+    private static boolean isCopy(String name) {
+        return EscapedNames.hashIn(name).isPresent()
+                || SiteKeys.ofFile(EscapedNames.keyOf(name).orElse(name)).isPresent();
     }
 
     void delete(String name, String seen) throws IOException {
@@ -102,10 +108,10 @@ final class ObjectUpload {
     /** Returns a POST that names the new upload. */
     private SiteRequest begin(String name, Map<String, String> headers) throws IOException {
         SiteRequest post = SiteRequest.of("POST", name);
-        String id = sender.document(
-                        post.withParameter("uploads", "").withHeaders(headers), "InitiateMultipartUploadResult")
+        SiteRequest request = post.withParameter("uploads", "").withHeaders(headers);
+        String id = sender.document(request, "InitiateMultipartUploadResult")
                 .text("UploadId")
-                .orElseThrow(() -> sender.unavailable(new IOException("it has given an upload no id")));
+                .orElseThrow(() -> sender.unavailable(request, new IOException("it has given an upload no id")));
         return post.withParameter("uploadId", id);
     }
 
@@ -130,7 +136,7 @@ final class ObjectUpload {
     /** Whether the server takes bytes under a harmless name. This leaves no object and no version. */
     boolean takesOtherFiles(ErrorAnswer doubt) {
         try {
-            SiteRequest upload = begin(TRIAL, Map.of());
+            SiteRequest upload = beginTrial();
             try {
                 sender.headers(part(upload, 1).withBody(new byte[1]));
                 return true;
@@ -140,6 +146,23 @@ final class ObjectUpload {
         } catch (IOException refusedToo) {
             return false;
         }
+    }
+
+    /** Fails if the server refuses the beginning of an upload. A server without multipart uploads may still take small files. */
+    void tryWriting() throws IOException {
+        try {
+            abort(beginTrial(), new IOException("an upload without parts is left, which costs nothing"));
+        } catch (ErrorAnswer error) {
+            if (!error.isNotImplemented() || !sender.storageHeaders(true).isEmpty()) {
+                throw error;
+            }
+        }
+    }
+
+    /** A storage class goes only with the name of a copy. */
+    private SiteRequest beginTrial() throws IOException {
+        Map<String, String> headers = sender.storageHeaders(true);
+        return begin(headers.containsKey(S3Sender.STORAGE_CLASS) ? SiteKeys.ofCopy(TRIAL) : TRIAL, headers);
     }
 
     @SuppressWarnings("deprecation") // S3 asks for MD5
@@ -163,22 +186,26 @@ final class ObjectUpload {
     private void onCondition(SiteRequest request, Optional<String> seen, Write write) throws IOException {
         String header = seen.isPresent() ? "if-match" : "if-none-match";
         String kind = request.method() + " " + header;
-        if (!lacking.contains(kind)) {
-            try {
-                write.send(request.withHeader(header, seen.orElse("*")));
-                return;
-            } catch (ErrorAnswer error) {
-                if (error.status() != 412 && !error.isNotImplemented()) {
-                    throw error;
-                } else if (error.isNotImplemented()) {
-                    lacking.add(kind);
-                }
-                ObjectHead now = ObjectHead.of(sender, request.name(), Optional.empty());
-                if (!seen.equals(now.exists() ? Optional.of(now.etag()) : Optional.empty())) {
-                    throw new PreconditionFailedException("the object has changed meanwhile", error);
-                }
+        if (lacking.contains(kind)) {
+            write.send(request);
+            return;
+        }
+        try {
+            write.send(request.withHeader(header, seen.orElse("*")));
+        } catch (ErrorAnswer error) {
+            boolean isUnknown = error.isNotImplemented() || error.is("InvalidArgument");
+            if (error.status() != 412 && !isUnknown) {
+                throw error;
+            }
+            ObjectHead now = ObjectHead.of(sender, request.name(), Optional.empty());
+            if (!seen.equals(now.exists() ? Optional.of(now.etag()) : Optional.empty())) {
+                throw new PreconditionFailedException("the object has changed meanwhile: " + error.getMessage(), error);
+            }
+            write.send(request);
+            // Only this success shows that the server has refused the condition, and no other header.
+            if (isUnknown) {
+                lacking.add(kind);
             }
         }
-        write.send(request);
     }
 }

@@ -24,7 +24,8 @@ record PageGaps(S3Sender sender) {
     ServerPage read(SiteRequest request) throws IOException {
         ServerPage page = ServerPage.read(sender, request);
         String last = page.next().map(PageGaps::marker).orElse("");
-        if (page.lines().stream().noneMatch(line -> line.name().equals(last))) {
+        if (page.hasGenerations()
+                || page.lines().stream().noneMatch(line -> line.name().equals(last))) {
             return page; // the last page, or a marker that only the server can read
         }
         Set<Line> lines = new LinkedHashSet<>(page.lines());

@@ -11,16 +11,21 @@ import io.keplerfs.base.wire.MalformedXmlException;
 import io.keplerfs.base.wire.SigningKey;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.values.Target;
+import io.keplerfs.values.TargetCredentials;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,6 +42,8 @@ final class S3Sender {
 
     /** A page of 1,000 keys has up to 3 MB when they are encoded, and a table of 10,000 parts about as much. */
     static final int MAX_ANSWER_BYTES = 16 << 20;
+
+    static final String STORAGE_CLASS = "x-amz-storage-class";
 
     private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
 
@@ -73,6 +80,16 @@ final class S3Sender {
         this.region = link.target().region().or(address::region).orElse("us-east-1");
     }
 
+    /** The headers that say how to store a new object. Only the copy of a file may be archived, because the mirror reads all others. */
+    Map<String, String> storageHeaders(boolean isCopy) {
+        Target target = link.target();
+        Map<String, String> headers = new TreeMap<>();
+        target.encryption().ifPresent(value -> headers.put("x-amz-server-side-encryption", value));
+        target.kmsKeyId().ifPresent(value -> headers.put("x-amz-server-side-encryption-aws-kms-key-id", value));
+        target.storageClass().filter(any -> isCopy).ifPresent(value -> headers.put(STORAGE_CLASS, value));
+        return headers;
+    }
+
     /** What the server has last called itself. A proxy may change that, so only speed may depend on it. */
     String server() {
         return server;
@@ -88,13 +105,13 @@ final class S3Sender {
 
     /** Returns the document of the answer. A server may begin with the status 200, and then send an error or break off. */
     @CanIgnoreReturnValue
-    Xml document(SiteRequest request, String root) throws IOException {
+    Xml document(SiteRequest request, String... roots) throws IOException {
         return send(request, answer -> {
             Xml document = parse(bytes(answer));
             if (document.name().equals("Error")) {
-                throw new ErrorAnswer(request.method(), answer.statusCode(), answer.headers(), document);
-            } else if (!document.name().equals(root)) {
-                throw new IOException("its answer is no " + root + " of S3");
+                throw new ErrorAnswer(request, answer.statusCode(), answer.headers(), document);
+            } else if (!List.of(roots).contains(document.name())) {
+                throw new IOException("its answer is no " + roots[0] + " of S3");
             }
             return document;
         });
@@ -110,7 +127,7 @@ final class S3Sender {
 
     /** For a request that only tidies up, and must not hold up the failure that has caused it. */
     void sendOnce(SiteRequest request) throws IOException {
-        bytes(successful(request, new WatchedExchange()));
+        bytes(successful(request, link.credentials(), new WatchedExchange()));
     }
 
     static byte[] bytes(HttpResponse<InputStream> answer) throws IOException {
@@ -137,44 +154,53 @@ final class S3Sender {
     <T> T send(SiteRequest request, Reader<T> reader) throws IOException {
         for (int attempt = 1; ; attempt++) {
             WatchedExchange exchange = new WatchedExchange();
+            TargetCredentials key = link.credentials();
             try {
-                return reader.read(successful(request, exchange));
+                return reader.read(successful(request, key, exchange));
             } catch (IOException failure) {
                 IOException ofSource = exchange.sourceFailure();
                 if (ofSource != null) {
                     throw ofSource;
                 }
-                pauseOrThrow(failure, attempt);
+                pauseOrThrow(request, key, failure, attempt);
             }
         }
     }
 
-    private void pauseOrThrow(IOException failure, int attempt) throws IOException {
+    private void pauseOrThrow(SiteRequest request, TargetCredentials key, IOException failure, int attempt)
+            throws IOException {
         if (failure instanceof InterruptedIOException) {
             throw failure;
         } else if (!(failure instanceof ErrorAnswer error)) {
             if (attempt == MAX_ATTEMPTS || failure instanceof HttpTimeoutException) {
-                throw unavailable(failure);
+                throw unavailable(request, failure);
             }
             pause(backoff(attempt));
         } else if (attempt == MAX_ATTEMPTS) {
             throw error;
         } else if (error.isPassing() && error.retryAfter().compareTo(LONGEST_PAUSE) <= 0) {
             pause(error.retryAfter().plus(backoff(attempt)));
-        } else if (!learnFrom(error)) {
+        } else if (!learnFrom(error) && !wereReplaced(key, error)) {
             throw error;
         }
     }
 
-    UnavailableException unavailable(IOException failure) {
-        String reason = Throwables.getRootCause(failure) instanceof UnresolvedAddressException
+    /** Whether the credentials have expired on the way, and their successors are there. */
+    private boolean wereReplaced(TargetCredentials used, ErrorAnswer error) throws IOException {
+        return error.isOfCredentials() && !link.credentials().equals(used);
+    }
+
+    UnavailableException unavailable(SiteRequest request, IOException failure) {
+        Throwable root = Throwables.getRootCause(failure);
+        String reason = root instanceof UnresolvedAddressException || root instanceof UnknownHostException
                 ? "its host name is unknown"
                 : Throwables.getCausalChain(failure).stream()
                         .map(Throwable::getMessage)
                         .filter(Objects::nonNull)
                         .findFirst()
                         .orElse(failure instanceof ConnectException ? "it takes no connection" : failure.toString());
-        return new UnavailableException(site + " is not available: " + reason, failure);
+        return new UnavailableException(
+                site + " is not available" + link.throughProxy() + ": " + request.describe() + ": " + reason, failure);
     }
 
     /** Doubles with each attempt. Half of it is random, so that the requests that have failed together do not return together. */
@@ -208,8 +234,9 @@ final class S3Sender {
         return false;
     }
 
-    private HttpResponse<InputStream> successful(SiteRequest request, WatchedExchange exchange) throws IOException {
-        HttpResponse<InputStream> answer = once(request, exchange);
+    private HttpResponse<InputStream> successful(SiteRequest request, TargetCredentials key, WatchedExchange exchange)
+            throws IOException {
+        HttpResponse<InputStream> answer = once(request, key, exchange);
         server = answer.headers().firstValue("Server").orElse("");
         int status = answer.statusCode();
         boolean isHead = request.method().equals("HEAD");
@@ -217,34 +244,40 @@ final class S3Sender {
         if (status / 100 == 2 || (isHead && (status == 404 || isMarker))) {
             return answer;
         }
-        Xml document = parse(bytes(answer));
+        // The JDK gives no body to the refusal of a tunnel.
+        Xml document = answer.body() == null ? Xml.of("") : parse(bytes(answer));
         if (isHead && (status == 400 || status == 403)) {
             // The answer to a HEAD has no document, so a GET asks for the reason.
-            HttpResponse<InputStream> second = once(request.withMethod("GET"), new WatchedExchange());
+            HttpResponse<InputStream> second = once(request.withMethod("GET"), key, new WatchedExchange());
             if (second.statusCode() / 100 == 2) {
                 second.body().close();
             } else {
                 document = parse(bytes(second));
             }
         }
-        throw new ErrorAnswer(request.method(), status, answer.headers(), document);
+        throw new ErrorAnswer(request, status, answer.headers(), document);
     }
 
-    private HttpResponse<InputStream> once(SiteRequest request, WatchedExchange exchange) throws IOException {
+    private HttpResponse<InputStream> once(SiteRequest request, TargetCredentials key, WatchedExchange exchange)
+            throws IOException {
         Duration patience = request.method().equals("POST") && request.body().sizeBytes() > 0
                 ? stall.multipliedBy(STALLS_OF_A_POST)
                 : stall;
-        HttpRequest.Builder builder = HttpRequest.newBuilder(address.uri(request.name(), request.query()));
-        signedHeaders(request).forEach(builder::header);
+        URI url = link.resolved(address.uri(request.name(), request.query()));
+        HttpRequest.Builder builder = link.request(url);
+        signedHeaders(request, url.getRawAuthority(), key).forEach(builder::header);
         return exchange.send(link, builder, request, patience);
     }
 
     /** Returns all headers to send but Host, which the JDK adds. */
-    Map<String, String> signedHeaders(SiteRequest request) {
+    Map<String, String> signedHeaders(SiteRequest request, String host, TargetCredentials key) {
         String time = SigningKey.TIME.format(link.clock().wall().plus(skew));
         String scope = time.substring(0, time.indexOf('T')) + "/" + region + "/s3/aws4_request";
         Map<String, String> headers = new TreeMap<>(request.headers());
-        headers.put("host", address.host());
+        headers.put("host", host);
+        if (!key.sessionToken().isEmpty()) {
+            headers.put("x-amz-security-token", key.sessionToken());
+        }
         headers.put("x-amz-content-sha256", request.body().sha256());
         headers.put("x-amz-date", time);
         headers.replaceAll((name, value) -> CharMatcher.is(' ').trimAndCollapseFrom(value, ' '));
@@ -260,13 +293,12 @@ final class S3Sender {
                 lines,
                 names,
                 request.body().sha256());
-        String signature =
-                SigningKey.derive(link.target().secret(), scope).sign(SigningKey.stringToSign(time, scope, canonical));
+        String signature = SigningKey.derive(key.secret(), scope).sign(SigningKey.stringToSign(time, scope, canonical));
         headers.remove("host");
         headers.put(
                 "authorization",
-                SigningKey.ALGORITHM + " Credential=" + link.target().accessKeyId() + "/" + scope + ", SignedHeaders="
-                        + names + ", Signature=" + signature);
+                SigningKey.ALGORITHM + " Credential=" + key.accessKeyId() + "/" + scope + ", SignedHeaders=" + names
+                        + ", Signature=" + signature);
         return headers;
     }
 }

@@ -1,10 +1,12 @@
 package io.keplerfs.follow.s3;
 
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.text.Excerpt;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,6 +42,7 @@ public final class S3Site implements Site {
     private final SiteListing listing;
     private final ObjectUpload uploads;
     private final FolderClashes clashes;
+    private final ProviderNames names;
 
     /** Sends no request yet. The caller closes the link. */
     public S3Site(TargetLink link, String bucket) {
@@ -54,11 +57,32 @@ public final class S3Site implements Site {
         this.listing = new SiteListing(sender, pageKeys, isAws);
         this.uploads = new ObjectUpload(sender, partBytes);
         this.clashes = new FolderClashes(sender, listing, link.clock());
+        this.names = new ProviderNames(sender, listing);
     }
 
     @Override
     public boolean keepsVersions() throws IOException {
         return ofBucket(listing::keepsVersions);
+    }
+
+    @Override
+    public String whyNoVersions() {
+        return listing.whyVersioningIsUnknown()
+                .map(why ->
+                        "the bucket at the target counts as one that keeps no versions, because the access key may not"
+                                + " ask (" + why + ")")
+                .orElseGet(Site.super::whyNoVersions);
+    }
+
+    @Override
+    public void tryWriting() throws IOException {
+        try {
+            uploads.tryWriting();
+        } catch (ErrorAnswer error) {
+            throw error.isRefusedCall() && !error.isOfCredentials()
+                    ? new InvalidRequestException(site + " refuses uploads: " + error.getMessage(), error)
+                    : error.explained(site);
+        }
     }
 
     @Override
@@ -91,7 +115,7 @@ public final class S3Site implements Site {
     private Optional<Entry> find(String key, boolean isEscaped, Optional<String> version) throws IOException {
         ObjectHead head = ObjectHead.of(sender, isEscaped ? EscapedNames.of(key) : key, version.map(S3Site::bare));
         String etag = (isEscaped ? ESCAPED : "") + head.etag();
-        return head.exists()
+        return head.exists() && (isEscaped || version.isPresent() || !names.isOfOtherKey(key))
                 ? Optional.of(new Entry(key, head.sizeBytes(), etag, version, head.origin()))
                 : Optional.empty();
     }
@@ -105,7 +129,8 @@ public final class S3Site implements Site {
             if (!head.exists()
                     || !head.etag().equals(bare(entry.etag()))
                     || !head.origin().equals(entry.origin())) {
-                throw new PreconditionFailedException("the object in " + site + " has changed meanwhile");
+                throw new PreconditionFailedException(
+                        "the object '" + Excerpt.of(name) + "' in " + site + " has changed meanwhile");
             }
             Description description = new DescriptionHeader(sender).read(head.headers());
             return new ObjectContent(sender, SiteRequest.of("GET", name).withVersion(version), head, description, site);
@@ -117,9 +142,9 @@ public final class S3Site implements Site {
         change(key, () -> {
             if (seen.isPresent()) {
                 uploads.put(name(key, seen.get()), origin, content, seen.map(S3Site::bare));
-            } else if (isAws || EscapedNames.isUnsafe(key)) {
+            } else if (isAws || names.needsEscape(key)) {
                 // AWS has no folders, and takes money for each listing.
-                uploads.put(EscapedNames.isUnsafe(key) ? announced(key) : key, origin, content, seen);
+                uploads.put(names.needsEscape(key) ? announced(key) : key, origin, content, seen);
             } else {
                 try {
                     uploads.put(clashes.begin(key) ? key : announced(key), origin, content, seen);

@@ -5,9 +5,11 @@ import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Site.Listed;
 import java.io.IOException;
+import java.net.http.HttpHeaders;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -15,14 +17,26 @@ import java.util.Set;
  * One answer to ListObjectsV2 or ListObjectVersions, with the names that the objects have at the server.
  *
  * @param next asks for the next page
+ * @param hasGenerations whether the server lists versions as Google does. Only {@link GoogleVersions} can make sense of those
  */
-record ServerPage(List<Line> lines, Optional<SiteRequest> next) {
+record ServerPage(List<Line> lines, Optional<SiteRequest> next, boolean hasGenerations) {
     static final String KEY_MARKER = "key-marker";
     static final String VERSION_MARKER = "version-id-marker";
 
     private static final Set<String> LINES = Set.of("Contents", "Version", "DeleteMarker");
 
-    record Line(Listed object, boolean isCurrent) {
+    private static final HttpHeaders NO_HEADERS = HttpHeaders.of(Map.of(), (name, value) -> true);
+
+    /** Stands for the answer of a server that ignores the parameter {@code versions}. */
+    private static final Xml IGNORED_VERSIONS =
+            Xml.of("Error").with("Code", "NotImplemented").with("Message", "the server lists only current objects");
+
+    ServerPage(List<Line> lines, Optional<SiteRequest> next) {
+        this(lines, next, false);
+    }
+
+    /** @param replacedAt when Google has deleted or overwritten this version */
+    record Line(Listed object, boolean isCurrent, Optional<Instant> replacedAt) {
         String name() {
             return object.key();
         }
@@ -33,19 +47,26 @@ record ServerPage(List<Line> lines, Optional<SiteRequest> next) {
     }
 
     static ServerPage read(S3Sender sender, SiteRequest request) throws IOException {
-        Xml result = sender.document(request, isOfVersions(request) ? "ListVersionsResult" : "ListBucketResult");
+        Xml result = isOfVersions(request)
+                ? sender.document(request, "ListVersionsResult", "ListBucketResult")
+                : sender.document(request, "ListBucketResult");
+        boolean hasGenerations = isOfVersions(request) && result.name().equals("ListBucketResult");
         // A server that ignores encoding-type does not repeat it.
         boolean isEncoded = result.text("EncodingType").filter("url"::equals).isPresent();
         try {
+            if (hasGenerations && result.child("Contents").isPresent()) {
+                throw new ErrorAnswer(request, 501, NO_HEADERS, IGNORED_VERSIONS);
+            }
             return new ServerPage(
                     result.children().stream()
                             .filter(element -> LINES.contains(element.name()))
                             .map(element -> line(element, isEncoded))
                             .toList(),
-                    isTrue(result, "IsTruncated") ? Optional.of(next(request, result, isEncoded)) : Optional.empty());
+                    isTrue(result, "IsTruncated") ? Optional.of(next(request, result, isEncoded)) : Optional.empty(),
+                    hasGenerations);
         } catch (MalformedXmlException | IllegalArgumentException | DateTimeException unreadable) {
             throw sender.unavailable(
-                    new IOException("its listing is malformed: " + unreadable.getMessage(), unreadable));
+                    request, new IOException("its listing is malformed: " + unreadable.getMessage(), unreadable));
         }
     }
 
@@ -57,15 +78,25 @@ record ServerPage(List<Line> lines, Optional<SiteRequest> next) {
                         isMarker
                                 ? 0
                                 : Long.parseLong(element.required("Size").text().strip()),
-                        element.text("VersionId"),
+                        element.text("VersionId")
+                                .or(() -> element.text("Generation").map(GoogleVersions.GENERATION::concat)),
                         Instant.parse(element.required("LastModified").text().strip()),
                         isMarker),
-                element.name().equals("Contents") || isTrue(element, "IsLatest"));
+                element.name().equals("Contents") || isTrue(element, "IsLatest"),
+                element.text("DeletedTime")
+                        .map(String::strip)
+                        .filter(time -> !time.isEmpty())
+                        .map(Instant::parse));
     }
 
     private static SiteRequest next(SiteRequest request, Xml result, boolean isEncoded) {
         SiteRequest next;
-        if (isOfVersions(request)) {
+        if (isOfVersions(request) && result.name().equals("ListBucketResult")) {
+            next = GoogleVersions.after(
+                    request,
+                    name(result.required("NextMarker"), isEncoded),
+                    result.text("NextGenerationMarker").orElse(""));
+        } else if (isOfVersions(request)) {
             next = request.withParameter(KEY_MARKER, name(result.required("NextKeyMarker"), isEncoded));
             String version = result.text("NextVersionIdMarker").orElse("");
             next = version.isEmpty()

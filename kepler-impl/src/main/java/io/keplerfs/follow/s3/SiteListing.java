@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a bucket. In one with versions, the current files come from the list of versions too: SeaweedFS 4.18 ends the other list
- * early there. The position of a page is the query for the next one. Thread-safe.
+ * early there. At Google, and for a key that may not list versions, they come from ListObjectsV2. The position of a page is the query for the next one. Thread-safe.
  */
 final class SiteListing {
     /** Begins a position that is a key. */
@@ -35,6 +35,12 @@ final class SiteListing {
     private final int pageKeys;
     private final boolean isAws;
     private volatile @Nullable Boolean hasVersions;
+    private volatile Optional<String> whyUnknown = Optional.empty();
+    private volatile boolean needsPlainListing;
+
+    private interface PageReader {
+        ServerPage read(SiteRequest request) throws IOException;
+    }
 
     SiteListing(S3Sender sender, int pageKeys, boolean isAws) {
         this.sender = sender;
@@ -42,39 +48,99 @@ final class SiteListing {
         this.isAws = isAws;
     }
 
-    /** Asks whether versioning is on. This also shows that the bucket exists, which the 404 of a HEAD does not. */
+    /**
+     * Asks whether versioning is on. This also shows that the bucket exists, which the 404 of a HEAD does not. A key that may only read
+     * and write objects gets no answer, and then the bucket counts as one without versions.
+     */
     boolean keepsVersions() throws IOException {
-        String status;
+        SiteRequest request = bucket().withParameter("versioning", "");
+        String status = "";
         try {
-            status = sender.document(bucket().withParameter("versioning", ""), "VersioningConfiguration")
+            // A server that does not know the call may list the bucket instead.
+            status = sender.document(request, "VersioningConfiguration", "ListBucketResult")
                     .text("Status")
                     .orElse("")
                     .strip();
+            whyUnknown = Optional.empty();
         } catch (ErrorAnswer error) {
-            if (!error.isNotImplemented()) {
+            if (!error.isRefusedCall()) {
                 throw error;
+            } else if (!error.isNotImplemented()) {
+                requireBucket();
+                whyUnknown = Optional.ofNullable(error.getMessage());
             }
-            status = "";
         }
         hasVersions = !status.isEmpty();
         return status.equals("Enabled");
     }
 
+    /** Fails if the access key is wrong, or the bucket is missing. */
+    private void requireBucket() throws IOException {
+        ServerPage.read(sender, first(false).withParameter("max-keys", "1"));
+    }
+
+    /** Why the server has not told whether it keeps versions. */
+    Optional<String> whyVersioningIsUnknown() {
+        return whyUnknown;
+    }
+
+    /** Only chooses a listing, so a server that fails at the question is no obstacle. */
     boolean hasVersions() throws IOException {
         if (hasVersions == null) {
-            keepsVersions();
+            try {
+                keepsVersions();
+            } catch (ErrorAnswer error) {
+                if (error.status() != 500) {
+                    throw error;
+                }
+                requireBucket();
+                hasVersions = false;
+            }
         }
         return Boolean.TRUE.equals(hasVersions);
+    }
+
+    private boolean listsVersions() throws IOException {
+        return hasVersions() && !needsPlainListing;
     }
 
     /** Whether a name begins with this, also that of an old version. */
     boolean hasAny(String prefix) throws IOException {
         // SeaweedFS hides no old versions, and reads the whole folder around the prefix to list them.
-        SiteRequest request =
-                first(hasVersions() && !sender.server().startsWith("SeaweedFS")).withParameter("prefix", prefix);
-        return !ServerPage.read(sender, request.withParameter("max-keys", "1"))
-                .lines()
-                .isEmpty();
+        SiteRequest request = first(listsVersions() && !sender.server().startsWith("SeaweedFS"))
+                .withParameter("prefix", prefix)
+                .withParameter("max-keys", "1");
+        return !ofCurrent(request, one -> ServerPage.read(sender, one)).lines().isEmpty();
+    }
+
+    /** Whether an object has this very name, and not only an equivalent one. */
+    boolean hasExactly(String name) throws IOException {
+        return read(first(listsVersions()).withParameter("prefix", name), true).files().stream()
+                .anyMatch(file -> file.key().equals(name));
+    }
+
+    /** Changes to ListObjectsV2 for good if the key may not list versions, or if the server has generations. */
+    private ServerPage ofCurrent(SiteRequest request, PageReader reader) throws IOException {
+        boolean canChange =
+                ServerPage.isOfVersions(request) && !request.parameters().containsKey(ServerPage.VERSION_MARKER);
+        try {
+            ServerPage page = reader.read(request);
+            if (!canChange || !page.hasGenerations()) {
+                return page;
+            }
+        } catch (ErrorAnswer error) {
+            if (!canChange || !error.isRefusedCall()) {
+                throw error;
+            }
+        }
+        SiteRequest plain = request.withoutParameter("versions").withParameter("list-type", "2");
+        String after = request.parameters().get(ServerPage.KEY_MARKER);
+        ServerPage page = reader.read(
+                after == null
+                        ? plain
+                        : plain.withoutParameter(ServerPage.KEY_MARKER).withParameter("start-after", after));
+        needsPlainListing = true;
+        return page;
     }
 
     /** Lists in the order of the names at the server. */
@@ -82,7 +148,7 @@ final class SiteListing {
         if (next.filter(position -> position.startsWith(AFTER)).isPresent()) {
             return after(next.get().substring(AFTER.length()));
         }
-        return withKeys(read(next.isPresent() ? requestAt(next.get()) : first(hasVersions()), true));
+        return withKeys(read(next.isPresent() ? requestAt(next.get()) : first(listsVersions()), true));
     }
 
     Page versions(Optional<String> next) throws IOException {
@@ -106,8 +172,9 @@ final class SiteListing {
 
     /** Returns the first page that has a file, or the last one. With a prefix it has escaped names, and without one the others. */
     private Page filled(String prefix, String after) throws IOException {
-        SiteRequest request =
-                prefix.isEmpty() ? first(hasVersions()) : first(hasVersions()).withParameter("prefix", prefix);
+        SiteRequest request = prefix.isEmpty()
+                ? first(listsVersions())
+                : first(listsVersions()).withParameter("prefix", prefix);
         if (!after.isEmpty()) {
             request = request.withParameter(
                     ServerPage.isOfVersions(request) ? ServerPage.KEY_MARKER : "start-after", after);
@@ -149,6 +216,11 @@ final class SiteListing {
         } catch (CorruptFileException lostKey) {
             // This must not end the listing. A restore reports the object as missing, under the name of its hash.
             return hash;
+        } catch (ErrorAnswer error) {
+            if (!error.isRefusedCall()) {
+                throw error;
+            }
+            return hash; // denied or archived, and so just as lost
         }
     }
 
@@ -182,11 +254,21 @@ final class SiteListing {
         return request;
     }
 
-    /** Returns one page with the names that the objects have at the server. */
-    private Page read(SiteRequest request, boolean onlyCurrent) throws IOException {
-        ServerPage page = isAws || !ServerPage.isOfVersions(request)
+    private ServerPage withoutGaps(SiteRequest request) throws IOException {
+        return isAws || !ServerPage.isOfVersions(request)
                 ? ServerPage.read(sender, request)
                 : new PageGaps(sender).read(request);
+    }
+
+    /** Returns one page with the names that the objects have at the server. */
+    private Page read(SiteRequest request, boolean onlyCurrent) throws IOException {
+        ServerPage page = onlyCurrent ? ofCurrent(request, this::withoutGaps) : withoutGaps(request);
+        if (page.hasGenerations()) {
+            ServerPage whole = GoogleVersions.complete(sender, page);
+            return new Page(
+                    whole.lines().stream().map(ServerPage.Line::object).toList(),
+                    whole.next().map(SiteRequest::query));
+        }
         List<Listed> files = page.lines().stream()
                 .filter(line ->
                         !onlyCurrent || (line.isCurrent() && !line.object().marker()))

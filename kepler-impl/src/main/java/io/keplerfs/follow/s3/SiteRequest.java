@@ -3,6 +3,7 @@ package io.keplerfs.follow.s3;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.text.Excerpt;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,6 +21,8 @@ import java.util.stream.Collectors;
  * @param headers by their names in lower case
  */
 record SiteRequest(String method, String name, Map<String, String> parameters, Map<String, String> headers, Body body) {
+    private static final int MAX_SHOWN_LENGTH = 200;
+
     /** Opens the bytes of a body for one attempt. */
     interface Opener {
         InputStream open() throws IOException;
@@ -56,7 +59,10 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
     }
 
     SiteRequest withVersion(Optional<String> version) {
-        return version.map(id -> withParameter("versionId", id)).orElse(this);
+        return version.map(id -> id.startsWith(GoogleVersions.GENERATION)
+                        ? withParameter("generation", id.substring(GoogleVersions.GENERATION.length()))
+                        : withParameter("versionId", id))
+                .orElse(this);
     }
 
     SiteRequest withHeader(String header, String value) {
@@ -78,6 +84,28 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
     @SuppressWarnings("deprecation") // S3 asks for MD5
     SiteRequest withBody(byte[] bytes) {
         return withBody(Body.of(bytes), Hashing.md5().hashBytes(bytes));
+    }
+
+    /** Names operation and object as the documents of S3 do, such as {@code PutObject 'a/b'}. */
+    String describe() {
+        String object = name.isEmpty() ? parameters.getOrDefault("prefix", "") : name;
+        return operation() + (object.isEmpty() ? "" : " '" + Excerpt.of(object, MAX_SHOWN_LENGTH) + "'");
+    }
+
+    private String operation() {
+        if (name.isEmpty()) {
+            return parameters.containsKey("versioning")
+                    ? "GetBucketVersioning"
+                    : parameters.containsKey("versions") ? "ListObjectVersions" : "ListObjectsV2";
+        }
+        boolean isOfUpload = parameters.containsKey("uploadId");
+        return switch (method) {
+            case "HEAD" -> "HeadObject";
+            case "PUT" -> isOfUpload ? "UploadPart " + parameters.get("partNumber") + " of" : "PutObject";
+            case "POST" -> isOfUpload ? "CompleteMultipartUpload" : "CreateMultipartUpload";
+            case "DELETE" -> isOfUpload ? "AbortMultipartUpload" : "DeleteObject";
+            default -> "GetObject";
+        };
     }
 
     /** Sorted and encoded, as Signature V4 needs it. */

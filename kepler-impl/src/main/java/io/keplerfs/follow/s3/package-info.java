@@ -4,8 +4,8 @@
  * <pre>
  * S3Site       the calls of a mirror
  * objects      ObjectUpload, ObjectContent;  ObjectHead and DescriptionHeader for what a file has besides its bytes
- * listings     SiteListing → PageGaps → ServerPage
- * names        EscapedNames for keys that servers change;  FolderClashes for a file beside a folder of its name
+ * listings     SiteListing → PageGaps, GoogleVersions → ServerPage
+ * names        EscapedNames and ProviderNames for keys that servers change;  FolderClashes for a file beside a folder of its name
  * requests     SiteRequest → S3Sender signs and repeats → WatchedExchange, AnswerStream;  S3Address;  ErrorAnswer says whose fault it is
  * </pre>
  */

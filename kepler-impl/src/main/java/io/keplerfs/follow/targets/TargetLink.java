@@ -1,19 +1,30 @@
 package io.keplerfs.follow.targets;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.keplerfs.base.net.Authorities;
+import io.keplerfs.text.HostText;
+import io.keplerfs.text.UrlHost;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.TargetCredentials;
 import java.io.Closeable;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -23,11 +34,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** The way to one target, which all its buckets share: connections, trust and bandwidth. It has no thread until it is used. Thread-safe. */
+/** The way to one target, which all its buckets share: connections, proxy, credentials, trust and bandwidth. It has no thread until it is used. Thread-safe. */
 public final class TargetLink implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final long END_MILLIS = 1000;
@@ -86,9 +95,66 @@ public final class TargetLink implements AutoCloseable {
                     .followRedirects(HttpClient.Redirect.NEVER)
                     .connectTimeout(CONNECT_TIMEOUT)
                     .executor(senders);
-            http = (target.caFile().isPresent() ? builder.sslContext(trust(target)) : builder).build();
+            if (target.caFile().isPresent() || target.url().getHost() == null) {
+                builder.sslContext(TargetTrust.of(target));
+            }
+            proxy().ifPresent(proxy ->
+                    builder.proxy(ProxySelector.of(InetSocketAddress.createUnresolved(proxy.name(), proxy.port()))));
+            http = builder.build();
         }
         return http;
+    }
+
+    private Optional<UrlHost> proxy() {
+        return target.proxy().flatMap(UrlHost::of);
+    }
+
+    /** Asks for the credentials of the next request. The text of the supplier's failure may have a secret, so only its type is told. */
+    public TargetCredentials credentials() throws TargetDownException {
+        TargetCredentials now;
+        try {
+            now = Objects.requireNonNull(target.credentials());
+        } catch (RuntimeException failure) {
+            throw new TargetDownException(
+                    "the supplier of credentials for target " + target + " has failed with "
+                            + failure.getClass().getName(),
+                    failure);
+        }
+        if ((target.kind() != Target.Kind.KEPLER && now.secret().isEmpty())
+                || (target.kind() == Target.Kind.S3 && now.accessKeyId().isEmpty())) {
+            throw new TargetDownException("the supplier of credentials for target " + target + " has given empty ones");
+        }
+        return now;
+    }
+
+    /**
+     * Returns a URL that the client of the JDK takes. That refuses a host name with an underscore, so the request goes to its IP address.
+     * MinIO and Tomcat would also refuse such a name in the header Host.
+     */
+    public URI resolved(URI url) throws UnknownHostException {
+        if (url.getHost() != null) {
+            return url;
+        }
+        UrlHost named = UrlHost.of(url).orElseThrow();
+        String address = HostText.bracketed(InetAddress.getByName(named.name()).getHostAddress());
+        return URI.create(url.getScheme() + "://" + address + (named.port() < 0 ? "" : ":" + named.port())
+                + url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery()));
+    }
+
+    /** Begins a request to a {@link #resolved} URL. The JDK gives the login of the proxy to the proxy only. */
+    public HttpRequest.Builder request(URI url) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(url);
+        Optional.of(target.proxyLogin())
+                .filter(login -> !login.isEmpty())
+                .ifPresent(login -> request.header(
+                        "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8))));
+        return request;
+    }
+
+    /** Words to follow "takes no connection" and the like, because the proxy may be at fault. */
+    public String throughProxy() {
+        return proxy().map(proxy -> " (through the proxy " + proxy.name() + ":" + proxy.port() + ")")
+                .orElse("");
     }
 
     /**
@@ -123,19 +189,6 @@ public final class TargetLink implements AutoCloseable {
 
     private InterruptedIOException closed() {
         return new InterruptedIOException("the connections to target " + target + " are closed");
-    }
-
-    /** Reads the file of authorities, which the target must have. */
-    static SSLContext trust(Target target) throws IOException {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            TrustManager trust =
-                    Authorities.ofJvmAnd(target.caFile().orElseThrow()).trustManager();
-            context.init(null, new TrustManager[] {trust}, null);
-            return context;
-        } catch (IOException | GeneralSecurityException unusable) {
-            throw new IOException("target '" + target.name() + "': field 'caFile': " + unusable.getMessage(), unusable);
-        }
     }
 
     /** Waits until the bandwidth of the target allows to send so many bytes. */

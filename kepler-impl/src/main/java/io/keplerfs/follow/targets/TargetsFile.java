@@ -8,6 +8,7 @@ import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -34,10 +35,10 @@ public final class TargetsFile {
 
     private TargetsFile() {}
 
-    /** Returns the targets of the file and the given ones, by name. It also checks their files of authorities. */
+    /** Returns the targets of the file and the given ones, by name, and checks their CA files. Credentials follow the file. */
     public static Map<String, Target> merge(Optional<Path> file, List<Target> given) {
         Map<String, Target> all = new TreeMap<>();
-        for (Target target : Stream.concat(file.map(TargetsFile::read).orElse(List.of()).stream(), given.stream())
+        for (Target target : Stream.concat(file.map(TargetsFile::watched).orElse(List.of()).stream(), given.stream())
                 .toList()) {
             if (all.put(target.name(), target) != null) {
                 throw new IllegalArgumentException("target '" + target.name() + "' is named twice");
@@ -50,10 +51,16 @@ public final class TargetsFile {
         return all;
     }
 
+    /** A pipe can be read only once. */
+    private static List<Target> watched(Path file) {
+        List<Target> targets = read(file);
+        return Files.isRegularFile(file) ? new WatchedTargetsFile(file, targets).targets() : targets;
+    }
+
     public static List<Target> read(Path file) {
         String setting = "TARGETS_FILE (targetsFile) " + file + ": ";
         try {
-            List<Target> targets = parse(Words.trim(TextFile.read(file)));
+            List<Target> targets = parse(TextFile.read(file));
             if (TextFile.isOpenToOthers(file)) {
                 log.warn("other users can read the secrets in {}. Run: chmod 600 {}", file, file);
             }
@@ -71,8 +78,8 @@ public final class TargetsFile {
         }
     }
 
-    private static List<Target> parse(String text) {
-        JsonElement json = StrictJson.parse(text);
+    static List<Target> parse(String text) {
+        JsonElement json = StrictJson.parse(Words.trim(text));
         if (!json.isJsonObject()) {
             throw new IllegalArgumentException("an object such as " + EXAMPLE + " is needed");
         }
@@ -94,13 +101,19 @@ public final class TargetsFile {
                 throw new IllegalArgumentException("target '" + name + "': field '" + field + "' must be a text");
             }
         });
-        return Target.of(name, fields);
+        Target target = Target.of(name, fields);
+        fields.forEach((field, value) -> {
+            if (Words.trim(value).isEmpty()) {
+                log.warn("target '{}': field '{}' is empty, and counts as absent. Is a variable not set?", name, field);
+            }
+        });
+        return target;
     }
 
     private static void checkAuthorities(Target target) {
         try {
             if (target.caFile().isPresent()) {
-                TargetLink.trust(target);
+                TargetTrust.of(target);
             }
         } catch (IOException unusable) {
             throw new IllegalArgumentException(unusable.getMessage(), unusable);

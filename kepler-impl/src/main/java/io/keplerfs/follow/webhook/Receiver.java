@@ -6,9 +6,11 @@ import com.google.common.base.Throwables;
 import com.google.common.hash.Hashing;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.values.TargetCredentials;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
@@ -63,16 +65,25 @@ record Receiver(TargetLink link, Duration timeout) {
         }
     }
 
-    private HttpRequest signed(byte[] body) {
+    private HttpRequest signed(byte[] body) throws IOException {
+        TargetCredentials credentials = link.credentials();
         long seconds = link.clock().wall().getEpochSecond();
-        String hmac = Hashing.hmacSha256(link.target().secret().getBytes(UTF_8))
+        String hmac = Hashing.hmacSha256(credentials.secret().getBytes(UTF_8))
                 .newHasher()
                 .putString(seconds + ".", UTF_8)
                 .putBytes(body)
                 .hash()
                 .toString();
-        return HttpRequest.newBuilder(link.target().url())
-                .timeout(timeout)
+        HttpRequest.Builder request;
+        try {
+            request = link.request(link.resolved(link.target().url()));
+        } catch (UnknownHostException unknown) {
+            throw explain(unknown);
+        }
+        if (!credentials.authorization().isEmpty()) {
+            request.header("Authorization", credentials.authorization());
+        }
+        return request.timeout(timeout)
                 .header("Content-Type", "application/json")
                 .header("User-Agent", "KeplerFS")
                 .header(SIGNATURE, "t=" + seconds + ",v1=" + hmac)
@@ -104,9 +115,11 @@ record Receiver(TargetLink link, Duration timeout) {
 
     /** The texts of the JDK may quote the answer, so only those of TLS are passed on. */
     private IOException explain(Exception failure) {
-        String target = "target " + link.target();
+        String target = "target " + link.target() + link.throughProxy();
         List<Throwable> causes = Throwables.getCausalChain(failure);
-        if (causes.stream().anyMatch(UnresolvedAddressException.class::isInstance)) {
+        if (causes.stream()
+                .anyMatch(cause ->
+                        cause instanceof UnresolvedAddressException || cause instanceof UnknownHostException)) {
             return new TargetDownException(target + " has a host name that is not known", failure);
         }
         for (Throwable cause : causes) {

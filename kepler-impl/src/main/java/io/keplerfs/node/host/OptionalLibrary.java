@@ -1,5 +1,6 @@
 package io.keplerfs.node.host;
 
+import io.keplerfs.values.Target;
 import java.lang.reflect.Member;
 import java.util.stream.Stream;
 
@@ -48,5 +49,13 @@ public enum OptionalLibrary {
         return OptionalLibrary.class.getModule().isNamed()
                 ? advice + " and start Java with --add-modules " + module
                 : advice;
+    }
+
+    /** Throws an IllegalStateException if the target needs a library that is not usable. */
+    public static void requireFor(Target target) {
+        if (target.kind() == Target.Kind.KEPLER && !OKHTTP.isUsable()) {
+            throw new IllegalStateException(
+                    "target " + target + " cannot be used, because OkHttp is missing or too old. " + OKHTTP.advice());
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.targets.TargetsFile;
 import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.node.host.NodeThreads;
+import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.RequiredLibraries;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.Target;
@@ -46,6 +47,11 @@ public final class DirectorySalvageProvider implements SalvageProvider {
     @Override
     public MirrorCopy openCopy(KeplerCluster cluster, String bucket, Target target) throws IOException {
         RequiredLibraries.check();
+        try {
+            OptionalLibrary.requireFor(target);
+        } catch (IllegalStateException missing) {
+            throw new IOException(missing.getMessage(), missing);
+        }
         FollowClock clock = new MachineClock(System::currentTimeMillis);
         return Sites.copyOf(
                 cluster,

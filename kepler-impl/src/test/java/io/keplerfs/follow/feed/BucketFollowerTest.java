@@ -217,7 +217,11 @@ class BucketFollowerTest {
         runFor(2);
         clock.pause(Duration.ofMinutes(10));
         Mirrors later = new MirrorAdmin(
-                cluster, () -> CompletableFuture.completedFuture(Set.of("box")), Map.of(), clock::clusterMillis);
+                cluster,
+                () -> CompletableFuture.completedFuture(Set.of("box")),
+                Map.of(),
+                MirrorAdmin.Trials.NONE,
+                clock::clusterMillis);
 
         FollowerStatus status = later.list().get(0);
 

@@ -32,8 +32,8 @@ public final class MirrorRoundTrip {
                     .withBucket("copy");
             TwoSites two = new TwoSites(cluster);
             Bucket source = cluster.bucket(bucket);
-            try (MirrorDelivery mirror =
-                    two.begin(source, MirrorOptions.defaults(), KeplerSite.connect(target, "copy"), 1)) {
+            try (MirrorDelivery mirror = two.begin(
+                    source, MirrorOptions.defaults(), KeplerSite.connect(TwoSites.linkTo(target), "copy"), 1)) {
                 TwoSites.deliver(mirror, TwoSites.keys(source).toArray(String[]::new));
                 mirror.afterChanges(true, false);
             }

@@ -132,7 +132,7 @@ class SiteCopyTest {
     void theProblemOfATargetShowsNoPathAndNoQuery() {
         for (String rest : List.of("/hidden", "?token=hidden")) {
             Target target = Target.kepler("offsite", "http://127.0.0.1:1" + rest, "", "");
-            assertThatThrownBy(() -> KeplerSite.connect(target, "copy"))
+            assertThatThrownBy(() -> KeplerSite.connect(TwoSites.linkTo(target), "copy"))
                     .hasMessageContaining("http://127.0.0.1:1")
                     .hasMessageNotContaining("hidden");
         }

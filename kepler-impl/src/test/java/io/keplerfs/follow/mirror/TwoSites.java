@@ -14,6 +14,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
@@ -60,6 +61,10 @@ final class TwoSites {
     }
 
     /** Its pauses take no time. */
+    static TargetLink linkTo(Target target) {
+        return new TargetLink(target, new MachineClock(System::currentTimeMillis), Thread::new, new Random());
+    }
+
     TargetLink link() {
         FollowClock clock = new FollowClock() {
             @Override

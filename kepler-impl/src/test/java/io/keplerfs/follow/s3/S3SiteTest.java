@@ -197,15 +197,22 @@ class S3SiteTest implements FollowClock {
     @Test
     void theSignatureIsThatOfTheExampleOfAws() {
         String url = "https://s3.amazonaws.com";
+        String host = "examplebucket.s3.amazonaws.com";
         try (TargetLink aws = link(url, "AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")) {
             S3Sender signer = new S3Sender(aws, S3Address.of(URI.create(url), "examplebucket"), "", Duration.ZERO);
 
-            assertThat(signer.signedHeaders(SiteRequest.of("GET", "test.txt").withHeader("range", "bytes=0-9"))
+            assertThat(signer.signedHeaders(
+                                    SiteRequest.of("GET", "test.txt").withHeader("range", "bytes=0-9"),
+                                    host,
+                                    aws.target().credentials())
                             .get("authorization"))
                     .endsWith("Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
-            assertThat(signer.signedHeaders(SiteRequest.of("GET", "")
-                                    .withParameter("prefix", "J")
-                                    .withParameter("max-keys", "2"))
+            assertThat(signer.signedHeaders(
+                                    SiteRequest.of("GET", "")
+                                            .withParameter("prefix", "J")
+                                            .withParameter("max-keys", "2"),
+                                    host,
+                                    aws.target().credentials())
                             .get("authorization"))
                     .endsWith("Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
         }
@@ -218,6 +225,11 @@ class S3SiteTest implements FollowClock {
         "https://b.s3-us-west-2.amazonaws.com, b, https://b.s3-us-west-2.amazonaws.com/a%2Bb, us-west-2",
         "https://b.s3.example.com, b, https://b.s3.example.com/a%2Bb,",
         "https://backup.example.com, backup, https://backup.example.com/backup/a%2Bb,",
+        "https://storage.googleapis.com, my_b, https://storage.googleapis.com/my_b/a%2Bb, auto",
+        "https://b.storage.googleapis.com, b, https://b.storage.googleapis.com/a%2Bb, auto",
+        "https://0123456789abcdef0123456789abcdef.eu.r2.cloudflarestorage.com/b, b, https://0123456789abcdef0123456789abcdef.eu.r2.cloudflarestorage.com/b/a%2Bb, auto",
+        "https://b.0123456789abcdef0123456789abcdef.r2.cloudflarestorage.com, b, https://b.0123456789abcdef0123456789abcdef.r2.cloudflarestorage.com/a%2Bb, auto",
+        "http://app_minio_1:9000, b, http://app_minio_1:9000/b/a%2Bb,",
         "http://[::1]:9000/store/, b, http://[::1]:9000/store/b/a%2Bb,"
     })
     void theAddressTellsStyleAndRegion(URI url, String bucket, String object, String region) {
@@ -288,7 +300,7 @@ class S3SiteTest implements FollowClock {
         assertThatThrownBy(() -> put("abc"))
                 .satisfies(failure ->
                         assertThat(failure.getClass().getSimpleName()).isEqualTo(type))
-                .hasMessageContainingAll("offsite", words);
+                .hasMessageContainingAll("offsite", words, "PutObject 'k'");
         assertThat(requests).hasSize(1);
     }
 

@@ -22,6 +22,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -70,10 +71,33 @@ class TargetLinkTest {
         }
     }
 
+    @Test
+    void aHostWithAnUnderscoreNeedsItsNameInTheCertificate(@TempDir Path directory) throws Exception {
+        TlsFiles tls = new OpenSsl(directory).issue("DNS:app_hook_1");
+        try (KeplerNode server = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .httpPort(0)
+                .httpTls(tls.certificate(), tls.key())
+                .build())) {
+            URI resolved = URI.create(server.httpUri().orElseThrow() + "/health/live");
+            Path authorities = tls.authorities().orElseThrow();
+
+            assertThat(statusOf(
+                            Target.webhook("hook", "https://app_hook_1", "s").withCaFile(authorities), resolved))
+                    .isEqualTo(200);
+            assertThatThrownBy(() -> statusOf(
+                            Target.webhook("hook", "https://app_hook_2", "s").withCaFile(authorities), resolved))
+                    .hasStackTraceContaining("does not name the host app_hook_2");
+        }
+    }
+
     private static int statusOf(Target target) throws IOException, InterruptedException {
+        return statusOf(target, target.url());
+    }
+
+    private static int statusOf(Target target, URI url) throws IOException, InterruptedException {
         try (TargetLink link = new TargetLink(target, new MachineClock(() -> 0), Thread::new, new Random(1))) {
             return link.http()
-                    .send(HttpRequest.newBuilder(target.url()).build(), BodyHandlers.discarding())
+                    .send(HttpRequest.newBuilder(url).build(), BodyHandlers.discarding())
                     .statusCode();
         }
     }

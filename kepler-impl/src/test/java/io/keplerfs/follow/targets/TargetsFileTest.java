@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.base.Throwables;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.TargetCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +79,12 @@ class TargetsFileTest {
             "bucket": "copy"        | "URL": "http://a"           | field 'url' is given twice
             http://127.0.0.1:9000   | http://id:SECRET@127.0.0.1  | field 'url': it takes no user and no password
             http://127.0.0.1:9000   | 127.0.0.1/SECRET x          | field 'url': an address such as
+            "copy"                  | ""                          | field 'bucket' is empty
+            "SECRET"                | "${SECRET}"                 | field 'secretAccessKey': it has a variable
+            "bucket": "copy"        | "region": "${REGION}"       | field 'region': it has a variable
+            "bucket": "copy"        | "encryption": ""            | field 'encryption' is empty
+            "bucket": "copy"        | "encryption": "rot13"       | field 'encryption': it must be
+            "bucket": "copy"        | "proxy": "socks5://a:SECRET@b:1" | field 'proxy': an HTTP proxy
             "offsite"               | "off/site"                  | 'off/site' is not the name of a target
             """)
     void aMistakeIsNamedWithoutTheSecret(String right, String wrong, String message) {
@@ -86,6 +93,19 @@ class TargetsFileTest {
                 .hasMessageContainingAll("TARGETS_FILE", message)
                 .satisfies(refused ->
                         assertThat(Throwables.getStackTraceAsString(refused)).doesNotContain("SECRET"));
+    }
+
+    @Test
+    void credentialsFollowTheFileUnlessItIsBrokenOrNamesAnotherServer() throws IOException {
+        Target target = TargetsFile.merge(Optional.of(file(OFFSITE)), List.of()).get("offsite");
+        TargetCredentials next = TargetCredentials.temporary("id", "NEXT", "token");
+
+        file(OFFSITE.replace("\"SECRET\"", "\"NEXT\", \"sessionToken\": \"token\""));
+        assertThat(target.credentials()).isEqualTo(next);
+        file("{\"offsite\": ");
+        assertThat(target.credentials()).isEqualTo(next);
+        file(OFFSITE.replace("9000", "9001"));
+        assertThat(target.credentials()).isEqualTo(next);
     }
 
     @Test

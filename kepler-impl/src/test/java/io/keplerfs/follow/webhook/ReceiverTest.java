@@ -4,19 +4,24 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.TargetCredentials;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -57,6 +62,34 @@ class ReceiverTest {
     void close() throws IOException {
         link.close();
         server.close();
+    }
+
+    @Test
+    void eachEventHasTheAuthorizationOfItsTimeAndNoErrorShowsIt() throws IOException {
+        List<String> seen = new CopyOnWriteArrayList<>();
+        HttpServer strict = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        strict.createContext("/", exchange -> {
+            seen.add(exchange.getRequestHeaders().getFirst("Authorization"));
+            exchange.sendResponseHeaders(seen.size() == 1 ? 401 : 204, -1);
+            exchange.close();
+        });
+        strict.start();
+        Iterator<String> values =
+                List.of("Bearer old", "Bearer new", "Bearer hid\nden").iterator();
+        Target target = Target.webhook(
+                        "hook", "http://127.0.0.1:" + strict.getAddress().getPort(), "secret")
+                .withCredentials(() -> TargetCredentials.webhook("secret", values.next()));
+        try (TargetLink rotating = new TargetLink(target, new StoppedClock(), Thread::new, new Random(1))) {
+            Receiver receiver = new Receiver(rotating, Duration.ofMinutes(1));
+
+            assertThat(List.of(receiver.post("{}"), receiver.post("{}"))).containsExactly(401, 204);
+            assertThat(seen).containsExactly("Bearer old", "Bearer new");
+            assertThatThrownBy(() -> receiver.post("{}"))
+                    .isInstanceOf(TargetDownException.class)
+                    .hasMessageNotContaining("Bearer");
+        } finally {
+            strict.stop(0);
+        }
     }
 
     /** Gives each connection one answer. After an answer that is not empty, it waits until the client closes the connection. */

@@ -1,0 +1,97 @@
+package io.keplerfs.follow;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.FollowerStatus.State;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.follow.MirrorAdmin.Problem;
+import io.keplerfs.follow.mirror.MirrorTrial;
+import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Tries the target of a new mirror. Each trial has one thread that talks to the target, and one that watches the time. Thread-safe. */
+public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
+    /** Applications add their mirrors at each start, and clients wait longer than this for a response. */
+    static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+    private static final int MOST_THREADS = 64;
+
+    private static final Optional<Problem> NOT_TRIED =
+            Optional.of(new Problem(State.STARTING, "the target was not tried, because this node is busy or closing"));
+
+    private final FollowEnvironment environment;
+    private final ExecutorService threads;
+
+    public TargetTrials(FollowEnvironment environment) {
+        this.environment = environment;
+        this.threads = new ThreadPoolExecutor(
+                0, MOST_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), environment.threads());
+    }
+
+    @Override
+    public CompletableFuture<Optional<Problem>> run(Target target, BucketInfo source, MirrorOptions options) {
+        try {
+            return CompletableFuture.supplyAsync(() -> withinTimeout(target, source, options), threads);
+        } catch (RejectedExecutionException busy) {
+            return CompletableFuture.completedFuture(NOT_TRIED);
+        }
+    }
+
+    private Optional<Problem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
+        try (TargetLink link =
+                        new TargetLink(target, environment.clock(), environment.threads(), environment.random());
+                Site site = Sites.open(link, source.name())) {
+            Future<Boolean> trial = threads.submit(() -> {
+                MirrorTrial.run(site, source, target.name(), options);
+                return true;
+            });
+            try {
+                trial.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+                return Optional.empty();
+            } finally {
+                trial.cancel(true);
+            }
+        } catch (TimeoutException silent) {
+            return Optional.of(new Problem(
+                    State.RETRYING, "target " + target + " has not answered within " + TIMEOUT.toSeconds() + " s"));
+        } catch (ExecutionException failed) {
+            return Optional.of(problemOf(Objects.requireNonNullElse(failed.getCause(), failed)));
+        } catch (IOException unusable) {
+            return Optional.of(problemOf(unusable));
+        } catch (InterruptedException | RejectedExecutionException closing) {
+            return NOT_TRIED;
+        }
+    }
+
+    /** A refusal does not pass without an operator, while an outage may. */
+    private static Problem problemOf(Throwable failure) {
+        boolean isRefusal = failure instanceof OperatorNeededException
+                || failure instanceof ForbiddenException
+                || failure instanceof NotFoundException
+                || failure instanceof InvalidRequestException;
+        return new Problem(
+                isRefusal ? State.STOPPED : State.RETRYING, Objects.toString(failure.getMessage(), failure.toString()));
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

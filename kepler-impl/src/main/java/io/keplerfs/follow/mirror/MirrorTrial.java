@@ -1,0 +1,40 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.text.Excerpt;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Finds out whether a site would take a mirror, and changes nothing. The {@link ClaimGuard} has the last word. */
+public final class MirrorTrial {
+    private MirrorTrial() {}
+
+    /** Fails as a {@link Site} does, or with an {@link OperatorNeededException}. */
+    public static void run(Site site, BucketInfo source, String target, MirrorOptions options) throws IOException {
+        requireHistory(site, options);
+        // A mirror writes its claim before any file. So in this order, one that begins meanwhile is not taken for a
+        // stranger.
+        Optional<String> file = site.list(Optional.empty()).files().stream()
+                .flatMap(listed -> SiteKeys.ofFile(listed.key()).stream())
+                .findFirst();
+        Optional<MirrorClaim> claim = SiteCopy.claimAt(site);
+        if (claim.isPresent()) {
+            ClaimGuard.requireClaimOf(source, claim.get(), target);
+        } else if (file.isPresent()) {
+            throw ClaimGuard.stop(
+                    "the bucket at the target has no claim and is not empty: it has '" + Excerpt.of(file.get()) + "'",
+                    source,
+                    target);
+        }
+        site.tryWriting();
+    }
+
+    static void requireHistory(Site site, MirrorOptions options) throws IOException {
+        if (options.deletes() && options.history() && !site.keepsVersions()) {
+            throw new OperatorNeededException(site.whyNoVersions() + ", so a delete would destroy the copy"
+                    + " too. Turn versioning on there, or add the mirror with --no-deletes or --no-history");
+        }
+    }
+}
