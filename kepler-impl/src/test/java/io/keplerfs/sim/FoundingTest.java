@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Starts nodes that have no cluster yet, and counts their clusters. */
@@ -164,6 +165,29 @@ class FoundingTest {
         loop.runUntil(() -> false, Duration.ofSeconds(5));
 
         assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(ofSeed);
+    }
+
+    /** The greetings of the old node arrive, but for some seconds no call reaches it. */
+    @ParameterizedTest
+    @CsvSource({"10, TWO", "60, ONE"})
+    void aFounderAssumesNoReleaseThatItHasNotHeard(int cutSeconds, FormatLevel expected) {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        ClusterFounding.Rules rules = rules("all:1", 0, seed(1), seed(2));
+        Founder one = new Founder(loop, network, 1, rules);
+        Founder old = new Founder(loop, network, 2, rules, new Release("old", 1, 2));
+        network.cut(one.info.id(), old.info.id());
+        network.cut(old.info.id(), one.info.id());
+        one.tell(old);
+        old.tell(one);
+
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+        assertThat(one.founding.progress()).contains("to tell their releases");
+        loop.runUntil(() -> false, Duration.ofSeconds(cutSeconds - 5));
+        network.heal();
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+
+        assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(expected);
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +61,9 @@ public final class ClusterFounding {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
 
+    /** How long an elected node waits for others to tell their releases. */
+    private static final Duration RELEASES_WITHIN = Duration.ofSeconds(30);
+
     private static final Logger log = LoggerFactory.getLogger(ClusterFounding.class);
 
     private final Loop loop;
@@ -70,7 +74,7 @@ public final class ClusterFounding {
     private final Rules rules;
     private final Runnable cardChanged;
     private final FoundingVote vote;
-    /** The release of each node that this one has met while it had no cluster. */
+    /** The last question for its release to each node that this one has met while it had no cluster. */
     private final Map<NodeId, CompletableFuture<Optional<Release>>> releasesMet = new HashMap<>();
 
     private volatile boolean hasData;
@@ -79,6 +83,8 @@ public final class ClusterFounding {
     private volatile @Nullable NodeId metAt;
     /** When this node last began to look for a cluster or to wait for the view of one, or was last refused by a seed. */
     private long waitingSinceNanos;
+    /** Since when this node has been elected without a break. */
+    private OptionalLong electedSinceNanos = OptionalLong.empty();
 
     /** @param cardChanged runs when the result of {@link #card} changes. Must not block */
     public ClusterFounding(
@@ -175,9 +181,12 @@ public final class ClusterFounding {
             progress = (mayFound ? progress(seeds) : "not a member of a cluster yet: waiting for the seeds")
                     + (silent.isEmpty() ? "" : ". No answer from " + silent);
         }
-        if (vote.isCandidate()
-                && isElected(seeds)
-                && releasesMet.values().stream().allMatch(CompletableFuture::isDone)) {
+        if (!vote.isCandidate() || !isElected(seeds)) {
+            electedSinceNanos = OptionalLong.empty();
+        } else if (waitsForReleases()) {
+            progress = "waiting for the nodes " + ofUnknownRelease()
+                    + " to tell their releases. Check that this node can reach their TRANSFER_PORT";
+        } else {
             if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
                 log.warn(
                         "this node founds a cluster without the seeds {}, which have not answered for {} s. If they "
@@ -187,6 +196,21 @@ public final class ClusterFounding {
             }
             found();
         }
+    }
+
+    /** The first level must be one that each of the nodes knows, so their answers are worth some time. */
+    private boolean waitsForReleases() {
+        long since = electedSinceNanos.orElse(loop.nanoTime());
+        electedSinceNanos = OptionalLong.of(since);
+        return !ofUnknownRelease().isEmpty() && loop.nanoTime() - since < RELEASES_WITHIN.toNanos();
+    }
+
+    /** The nodes that wait for this cluster, and have not told their releases. */
+    private List<NodeId> ofUnknownRelease() {
+        return vote.others().stream()
+                .filter(node -> views.releases().of(node).isEmpty())
+                .sorted()
+                .toList();
     }
 
     private static String addresses(List<Membership.Seed> seeds, Predicate<Membership.Seed> which) {
@@ -239,13 +263,22 @@ public final class ClusterFounding {
         log.info("founding cluster {} with replication factor {}", id, replication);
         views.found(id, self, replication, firstLevel());
         releasesMet.clear();
+        electedSinceNanos = OptionalLong.empty();
         waitingSinceNanos = loop.nanoTime();
         cardChanged.run();
     }
 
-    /** A new cluster has the highest level that all nodes know that wait for it. */
+    /** A new cluster has the highest level that all nodes know that wait for it. A level can rise later, but never fall. */
     private FormatLevel firstLevel() {
         Release own = views.releases().own();
+        if (!ofUnknownRelease().isEmpty()) {
+            log.warn(
+                    "the nodes {} have not told their releases, so the cluster begins at format level {}. "
+                            + "Run 'kepler upgrade finish' when they have joined",
+                    ofUnknownRelease(),
+                    own.oldestLevel());
+            return FormatLevel.of(own.oldestLevel());
+        }
         int common = releasesMet.keySet().stream()
                 .flatMap(node -> views.releases().of(node).stream())
                 .mapToInt(Release::newestLevel)
@@ -271,7 +304,7 @@ public final class ClusterFounding {
         UUID myId = views.clusterId().orElse(null);
         if (myId == null) {
             vote.hear(other.id(), theirs);
-            releasesMet.computeIfAbsent(other.id(), views.releases()::ask);
+            askForRelease(other.id());
         }
         if (theirId == null || theirId.equals(myId) || views.isChangingCluster()) {
             return;
@@ -283,6 +316,14 @@ public final class ClusterFounding {
         boolean theyAreEmpty = !theirs.hasData() && theirs.members() <= 1;
         if (iAmEmpty && theirs.members() > 0 && (members.isEmpty() || !theyAreEmpty || isBelow(theirId, myId))) {
             join(theirId, other, theirs);
+        }
+    }
+
+    /** Asks again at each greeting until the node has told it. */
+    private void askForRelease(NodeId node) {
+        CompletableFuture<Optional<Release>> asked = releasesMet.get(node);
+        if (asked == null || (asked.isDone() && views.releases().of(node).isEmpty())) {
+            releasesMet.put(node, views.releases().ask(node));
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +106,11 @@ final class FoundingVote {
                         .filter(seed -> seed.node().filter(this::votesForSelf).isPresent())
                         .count()
                 >= Ring.majority(seeds.size());
+    }
+
+    /** The other nodes that have greeted this one, unless they have long been silent. */
+    Set<NodeId> others() {
+        return Set.copyOf(heard.keySet());
     }
 
     /** Number of nodes that vote for this one, with itself. */

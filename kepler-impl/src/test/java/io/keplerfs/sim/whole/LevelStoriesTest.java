@@ -69,6 +69,25 @@ class LevelStoriesTest {
     }
 
     @Test
+    void aClusterOfLevelTwoKeepsItsLevelThroughAnUpdateAndADowngradeUntilItIsRaised() {
+        Release second = new Release("ded580ac", 1, 2);
+        Story story = new Story(second, 3);
+        story.apart.put(story.node(0), "old", "kept");
+        story.restart(NEW, 0, 1);
+        story.assertRefused(
+                story.node(0).releases().require(FormatLevel.THREE, "a feature"), "n3 runs release ded580ac");
+        story.restart(NEW, 2);
+        story.restart(second, 0, 1, 2);
+        story.restart(NEW, 0, 1, 2);
+        story.assertLevel(FormatLevel.TWO);
+
+        story.await(story.node(1).levels().finish());
+
+        story.assertLevel(FormatLevel.NEWEST);
+        assertThat(story.apart.read(story.node(2), "old")).isEqualTo("kept");
+    }
+
+    @Test
     void aQuotaWaitsForLevelTwoAndACountStoresNothingUntilThen() {
         Story story = new Story(OLD, 3);
         story.restart(NEW, 0, 1, 2);

@@ -24,30 +24,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plays an operator who updates a cluster of level 1 during the other faults. Nodes are updated and go back, often at the moment of
- * {@code finish}, and old nodes join. It checks that nothing of level 2 reaches a node of the old release or its disk.
+ * Plays an operator who updates a cluster of an older release during the other faults. Nodes are updated and go back, often at the moment of
+ * {@code finish}, and old nodes join. It checks that nothing of a later level reaches a node of the old release or its disk.
  */
 final class MixedLevels {
     /** The kinds of requests of release eb7be69e. */
     private static final Set<Integer> OLD_KINDS =
             Set.of(1, 2, 3, 4, 5, 11, 12, 13, 15, 20, 21, 22, 23, 24, 30, 31, 32, 33, 34, 35, 36, 37, 40, 44, 45, 46);
 
+    /** The kinds of requests that release ded580ac adds. */
+    private static final Set<Integer> KINDS_OF_LEVEL_TWO = Set.of(50, 60, 70, 71);
+
     private final WholeSimulation world;
+    private final Release older;
     private final SplittableRandom random;
     private @Nullable UUID clusterId;
     private boolean over;
 
-    MixedLevels(WholeSimulation world) {
+    MixedLevels(WholeSimulation world, Release older) {
+        this.older = older;
         this.world = world;
         this.random = world.loop().fork();
-        world.nodes().forEach(node -> node.release = Release.FIRST);
+        world.nodes().forEach(node -> node.release = older);
         world.network().watcher = this::checkMessage;
     }
 
     /** Returns the violations of one seed. */
     List<String> run() {
         world.whenFaultsBegin = this::operate;
-        world.whenNodeIsAdded = node -> node.release = over || random.nextBoolean() ? Release.THIS : Release.FIRST;
+        world.whenNodeIsAdded = node -> node.release = over || random.nextBoolean() ? Release.THIS : older;
         world.whenFaultsEnd = this::end;
         return world.run();
     }
@@ -62,12 +67,12 @@ final class MixedLevels {
                 .findFirst()
                 .orElse(clusterId);
         List<WholeNode> old =
-                world.members().stream().filter(MixedLevels::isOld).toList();
+                world.members().stream().filter(this::isOld).toList();
         int choice = random.nextInt(10);
         if (choice < 6 && !old.isEmpty()) {
             restart(old.get(random.nextInt(old.size())), Release.THIS);
         } else if (choice == 6) {
-            restart(anyNode(), Release.FIRST);
+            restart(anyNode(), older);
         } else if (choice == 7) {
             updatedNode().ifPresent(node -> node.levels().hold());
         } else {
@@ -78,14 +83,14 @@ final class MixedLevels {
     }
 
     private void finish(WholeNode asked) {
-        boolean risen = asked.level().has(FormatLevel.TWO);
+        boolean risen = !older.knows(asked.level().number());
         asked.levels().finish().whenComplete((status, failure) -> {
             if (!risen) {
                 world.faults().count(failure == null ? "levels raised" : "levels not raised");
             }
         });
         if (random.nextInt(3) > 0) {
-            world.loop().after(random.nextLong(8_000_000), () -> restart(anyNode(), Release.FIRST));
+            world.loop().after(random.nextLong(8_000_000), () -> restart(anyNode(), older));
         }
     }
 
@@ -97,8 +102,8 @@ final class MixedLevels {
         return world.someNode(random).filter(node -> !isOld(node));
     }
 
-    private static boolean isOld(WholeNode node) {
-        return node.release.equals(Release.FIRST);
+    private boolean isOld(WholeNode node) {
+        return node.release.equals(older);
     }
 
     /** If the old release refuses the disk, the operator starts the new one again. */
@@ -146,13 +151,13 @@ final class MixedLevels {
         List<View> risen = world.members().stream()
                 .flatMap(node -> Stream.ofNullable(node.ownership()))
                 .map(Ownership::newest)
-                .filter(view -> view.level().has(FormatLevel.TWO))
+                .filter(view -> !older.knows(view.level().number()))
                 .toList();
         for (WholeNode node : world.members()) {
             if (isOld(node) && risen.stream().anyMatch(view -> view.has(node.id()))) {
-                world.violation(node.name() + " runs the old release, and is a member at level 2");
+                world.violation(node.name() + " runs the old release, and is a member at a later level");
             }
-            if (isOld(node) || node.diskContent.formatLevel == 1) {
+            if (isOld(node) || older.knows(node.diskContent.formatLevel)) {
                 checkDisk(node);
             }
         }
@@ -168,7 +173,7 @@ final class MixedLevels {
                 .filter(row -> row.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
                 .map(RegisterRow::value);
         if (node.isServing() && Stream.concat(settings, votes).anyMatch(bytes -> isNews(bytes, node))) {
-            world.violation("the old release can open the disk of " + node.name() + ", which has a view of level 2");
+            world.violation("the old release can open the disk of " + node.name() + ", which has a view of a later level");
         }
     }
 
@@ -189,10 +194,12 @@ final class MixedLevels {
         byte[] bytes = new byte[head.remaining()];
         head.get(bytes);
         boolean isNewQuery = kind == MessageKind.QUERY.code() && !isAnswer && asksForSummary(new WireReader(bytes));
-        if (isNewQuery
+        boolean knowsLevelTwo = older.knows(FormatLevel.TWO.number());
+        boolean knowsKind = OLD_KINDS.contains(kind) || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind));
+        if ((isNewQuery && !knowsLevelTwo)
                 || isNews(bytes, node)
-                || (!OLD_KINDS.contains(kind) && kind != MessageKind.LEVEL_PROMISE.code())) {
-            world.violation(node.name() + " runs the old release, and gets a message of level 2, of kind " + kind);
+                || (!knowsKind && kind != MessageKind.LEVEL_PROMISE.code())) {
+            world.violation(node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }
     }
 
@@ -204,7 +211,7 @@ final class MixedLevels {
         return query.remaining() > 0;
     }
 
-    /** Whether the bytes have a view of level 2. A proposal that the node knows to have lost is never read, and does not count. */
+    /** Whether the bytes have a view of a later level. A proposal that the node knows to have lost is never read, and does not count. */
     private boolean isNews(byte[] bytes, WholeNode node) {
         if (clusterId == null) {
             return false;
@@ -214,7 +221,7 @@ final class MixedLevels {
                 new WireWriter()
                         .uuid(clusterId)
                         .uint(0)
-                        .uint(2)
+                        .uint(FormatLevel.NEWEST.number())
                         .uint(WholeSimulation.REPLICATION)
                         .toBytes());
         if (at < 0) {

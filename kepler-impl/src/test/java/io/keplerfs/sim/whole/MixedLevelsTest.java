@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.cluster.view.Release;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,13 +22,14 @@ class MixedLevelsTest {
     private static final long SEED = Long.getLong("seed", -1);
     private static final Duration LENGTH = Duration.ofSeconds(20);
 
-    @Test
-    void nodesAreUpdatedAndGoBackWithoutLoss() {
+    @ParameterizedTest
+    @CsvSource({"eb7be69e, 1", "ded580ac, 2"})
+    void nodesAreUpdatedAndGoBackWithoutLoss(String release, int newestLevel) {
         Map<String, Long> faults = new TreeMap<>();
         List<String> failures = new ArrayList<>();
         for (long seed = Math.max(0, SEED); seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
             WholeSimulation world = new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE);
-            for (String violation : violations(world)) {
+            for (String violation : violations(world, new Release(release, 1, newestLevel))) {
                 failures.add("replay with -Plong -Dtest=MixedLevelsTest -Dseed=" + seed + ": " + violation);
             }
             world.faults().counts().forEach((what, count) -> faults.merge(what, count, Long::sum));
@@ -51,14 +52,14 @@ class MixedLevelsTest {
                         bug,
                         knownSeed,
                         60,
-                        seed -> violations(new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE))));
+                        seed -> violations(new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE), Release.FIRST)));
 
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
-    private static List<String> violations(WholeSimulation world) {
+    private static List<String> violations(WholeSimulation world, Release older) {
         List<String> violations = new ArrayList<>();
-        SeedRuns.quietly(() -> violations.addAll(new MixedLevels(world).run()));
+        SeedRuns.quietly(() -> violations.addAll(new MixedLevels(world, older).run()));
         return violations;
     }
 }
