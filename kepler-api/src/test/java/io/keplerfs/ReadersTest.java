@@ -33,6 +33,24 @@ class ReadersTest {
     private static final String B = "zyxwvutsrqponmlkjihgfedcba765432";
 
     @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "2030-01-31T10:00:07Z | 10:00:07.999",
+                "2030-01-31T10:00:07.000Z | 10:00:07.999",
+                "2030-01-31 11:00:07+01:00 | 10:00:07.999",
+                "Thu, 31 Jan 2030 10:00:07 GMT | 10:00:07.999",
+                "2030-01-31T10:00:07.250Z | 10:00:07.250",
+                "2030-01-31T11:00+01:00 | 10:00:00",
+                "2030-01-31 | 00:00:00",
+                "1h ago | 10:00:00"
+            })
+    void aRestoreToAWholeSecondIncludesTheVersionsThatShowIt(String text, String time) {
+        assertThat(TimeText.restorePoint(text, Instant.parse("2030-01-31T11:00:00Z")))
+                .isEqualTo("2030-01-31T" + time + "Z");
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "500ms, PT0.5S",
         "1h30m, PT90M",

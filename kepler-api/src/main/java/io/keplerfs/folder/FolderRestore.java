@@ -20,21 +20,29 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives each key the state that it had at one time. It reads the versions once, and holds one page of them. */
 final class FolderRestore {
+    /** Stands in a result for files whose names are lost. */
+    private static final String ANY_NAME = "*";
+
     private final FolderRun run;
     private final FolderOptions options;
     private final Folder source;
     private final String path;
     private final Instant time;
     private final CopyAccess access;
+    private final HistoryGaps gaps;
 
     /**
      * What the history of one key says.
      *
      * @param name for filters and results
      * @param then null if all versions are later
+     * @param next the oldest version after the time, null if there is none
      */
     private record Past(
-            String name, FileVersion newest, @Nullable FileVersion then) {
+            String name,
+            FileVersion newest,
+            @Nullable FileVersion then,
+            @Nullable FileVersion next) {
         String key() {
             return newest.file().key();
         }
@@ -55,18 +63,20 @@ final class FolderRestore {
     }
 
     /** @param path the prefix of the source, or that without its slash */
-    FolderRestore(FolderRun run, Folder source, String path, Instant time, CopyAccess access) {
+    FolderRestore(FolderRun run, Folder source, String path, Instant time, CopyAccess access, HistoryGaps gaps) {
         this.run = run;
         this.options = run.options();
         this.source = source;
         this.path = path;
         this.time = time;
         this.access = access;
+        this.gaps = gaps;
     }
 
     /** A mistyped path must not pass for one that needs no restore. */
     void requireHistory() throws KeplerException {
         if (!path.isEmpty()
+                && gaps.ofVanishedKeys(source.prefix()).isEmpty()
                 && !hasOwnFile()
                 && !source.bucket().versions().list(source.prefix()).iterator().hasNext()) {
             throw new NotFoundException("there is no file or folder "
@@ -77,6 +87,11 @@ final class FolderRestore {
     private boolean hasOwnFile() throws KeplerException {
         return !path.equals(source.prefix())
                 && source.bucket().versions().find(path, Optional.empty()).isPresent();
+    }
+
+    private boolean isOneFile() throws KeplerException {
+        return hasOwnFile()
+                && !source.bucket().versions().list(source.prefix()).iterator().hasNext();
     }
 
     void inPlace() throws IOException {
@@ -106,6 +121,11 @@ final class FolderRestore {
             FileInfo current = present.of(past);
             run.submit(past.name(), past.sizeBytes(), sent -> restore(past, target, current, keepsVersions));
         });
+        Optional<String> vanished = gaps.ofVanishedKeys(source.prefix());
+        if (vanished.isPresent() && !isOneFile()) {
+            run.awaitIdle();
+            run.record(FileResult.failed(ANY_NAME, new IOException(vanished.get())));
+        }
     }
 
     private void forEachKey(Visitor visitor) throws IOException {
@@ -125,10 +145,12 @@ final class FolderRestore {
                 break;
             } else if (past == null || !past.key().equals(key)) {
                 visit(past, visitor);
-                past = new Past(key.substring(nameAt), version, null);
+                past = new Past(key.substring(nameAt), version, null, null);
             }
-            if (past.then() == null && !version.file().modifiedAt().isAfter(time)) {
-                past = new Past(past.name(), past.newest(), version);
+            if (past.then() == null) {
+                past = version.file().modifiedAt().isAfter(time)
+                        ? new Past(past.name(), past.newest(), null, version)
+                        : new Past(past.name(), past.newest(), version, past.next());
             }
         }
         visit(past, visitor);
@@ -144,7 +166,10 @@ final class FolderRestore {
             throws IOException {
         FileVersion then = past.then();
         FileInfo wanted = then == null || then.marker() ? null : then.file();
-        if (then == null
+        Optional<String> gap = gaps.ofKey(then, past.next());
+        if (gap.isPresent() && (current == null || !options.putOptions().onlyIfAbsent())) {
+            throw new IOException(gap.get() + (current == null ? "" : ". The present file stays"));
+        } else if (then == null
                 && !options.deletes()
                 && (current != null || !past.newest().marker())) {
             return FileResult.skipped(

@@ -59,8 +59,11 @@ public final class PastFolder {
      * <p>A file fails if somebody writes it between the listing and its restore. A repetition leaves the restored files {@linkplain
      * FileResult.Action#UNCHANGED unchanged}.
      *
-     * @param options with {@link FolderOptions#withDelete()}, a file that has only later versions is deleted. Otherwise it is
-     *     {@linkplain FileResult.Action#SKIPPED skipped}, because a lifecycle rule may have removed its older ones
+     * <p>A file also fails, and stays as it is, if the version that it had at that time {@linkplain io.keplerfs.ExpiredHistory may be
+     * gone}. If whole files may be gone without a trace, one more failure with the name {@code *} says so.
+     *
+     * @param options with {@link FolderOptions#withDelete()}, a file that was created after that time is deleted. Otherwise it is
+     *     {@linkplain FileResult.Action#SKIPPED skipped}
      * @throws InvalidRequestException unless the versioning of the bucket is on
      * @throws NotFoundException if the path has no version and no marker
      */
@@ -82,7 +85,7 @@ public final class PastFolder {
             Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
             BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
             CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
-            FolderRestore restore = new FolderRestore(run, folder, path, time, access);
+            FolderRestore restore = new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time));
             restore.requireHistory();
             if (inPlace) {
                 restore.inPlace();

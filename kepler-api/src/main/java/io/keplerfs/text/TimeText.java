@@ -8,6 +8,7 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Map;
@@ -24,6 +25,9 @@ public final class TimeText {
             Pattern.compile("\\+?([0-9.]+)\\h*M(\\h*[0-9.]+\\h*[dDwW].*)?(?i:\\s+ago)?");
     private static final Pattern DATE_AND_TIME = Pattern.compile(
             "([0-9]{4}-[0-9]{2}-[0-9]{2})" + "(?:(?:T|\\h+)([0-9]{1,2}:[0-9:.,]+)\\h*(?:Z|UTC|GMT|([+-][0-9:]+))?)?");
+
+    private static final Pattern WITH_SECONDS = Pattern.compile("[Tt\\h][0-9]{1,2}:[0-9]{2}:[0-9]{2}");
+    private static final Pattern HTTP_DATE = Pattern.compile("[A-Z][a-z]{2}, .* GMT");
 
     /** A time that a node has printed may be ahead of the reader's clock. */
     private static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
@@ -133,6 +137,30 @@ public final class TimeText {
                             + " now. A time without a zone is in UTC. Add yours, as in 2030-01-31T12:00+01:00");
         }
         return read;
+    }
+
+    /**
+     * Reads the time to which files are restored, as {@link #notInFuture} does, and also the date of an HTTP header. S3 shows the date
+     * of a version without its milliseconds. So a whole second means the end of that second, and includes the versions that show it.
+     */
+    public static Instant restorePoint(String text, Instant now) {
+        String word = Words.bare(text);
+        String date = HTTP_DATE.matcher(word).matches() ? ofHttpDate(word) : text;
+        Instant read = notInFuture(date, now);
+        return read.equals(read.truncatedTo(ChronoUnit.SECONDS))
+                        && WITH_SECONDS.matcher(date).find()
+                ? read.plusMillis(999)
+                : read;
+    }
+
+    private static String ofHttpDate(String text) {
+        try {
+            return DateTimeFormatter.RFC_1123_DATE_TIME
+                    .parse(text, Instant::from)
+                    .toString();
+        } catch (DateTimeException malformed) {
+            return text;
+        }
     }
 
     /** Reads a time from now, a date and a time with its offset, or a date, which means the start of that day in UTC. */

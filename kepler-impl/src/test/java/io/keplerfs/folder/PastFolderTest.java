@@ -11,12 +11,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Quota;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -197,6 +201,89 @@ class PastFolderTest extends FolderCase {
 
         assertThat(failedNames(() -> past("", before).restore(disturbed))).containsExactly("b", "c", "d");
         assertThat(keys()).containsExactly("a", "b", "c", "d");
+    }
+
+    private void remove(FileInfo version) throws IOException {
+        bucket.versions().delete(version.key(), version.version(), DeleteOptions.defaults());
+    }
+
+    /** Notes what a round of lifecycle rules notes. */
+    private void expiredUpToNow(String prefix, boolean removesKeys, boolean leavesGaps) throws IOException {
+        ExpiredHistory expired = new ExpiredHistory(Map.of(prefix, moment()), removesKeys, leavesGaps);
+        cluster.changeBucket(bucket.name(), expired::addTo);
+    }
+
+    @Test
+    void filesBeyondRetentionFailAndStayWhileTheOthersAreRestored() throws IOException {
+        FileInfo deleted = bucket.put("logs/deleted", new byte[1]);
+        FileInfo changed = bucket.put("logs/changed", new byte[1]);
+        store("logs/same", "logs/lately", "other");
+        Instant before = moment();
+        bucket.delete("logs/deleted");
+        overwrite("logs/changed");
+        store("new");
+        remove(deleted);
+        remove(changed);
+        expiredUpToNow("logs/", false, false);
+        overwrite("logs/lately");
+        store("logs/new");
+
+        assertThat(failedNames(() -> past("", before).restore(DELETE))).containsExactly("logs/changed", "logs/deleted");
+
+        assertThat(keys()).containsExactly("logs/changed", "logs/lately", "logs/same", "other");
+        assertThat(bucket.get("logs/lately")).asString(UTF_8).isEqualTo("logs/lately");
+    }
+
+    @Test
+    void aVersionThatHasOutlastedANewerOneReplacesNoFile() throws IOException {
+        store("a");
+        FileInfo wanted = bucket.put("a", new byte[1]);
+        Instant before = moment();
+        overwrite("a");
+        remove(wanted);
+        expiredUpToNow("", false, true);
+
+        assertThat(failedNames(() -> past("", before).restore(PLAIN))).containsExactly("a");
+        assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("bad");
+    }
+
+    @Test
+    void filesThatMayHaveLeftNoTraceFailTheRestoreOfTheirFolderOnly() throws IOException {
+        store("logs/kept", "docs/a");
+        Instant before = moment();
+        moment();
+        expiredUpToNow("logs/", true, false);
+
+        assertThat(failedNames(() -> past("", before).restore(PLAIN))).containsExactly("*");
+        assertThat(past("docs", before).restore(PLAIN).unchanged()).isOne();
+        assertThat(past("logs/kept", before).restore(PLAIN).unchanged()).isOne();
+        assertThat(past("", moment()).restore(PLAIN).unchanged()).isEqualTo(2);
+    }
+
+    @Test
+    void aFileThatWasOverwrittenBeforeVersioningIsNotTakenForANewOne() throws IOException {
+        Bucket plain = newBucket();
+        plain.put("a", new byte[1]);
+        Instant before = moment();
+        plain.put("a", new byte[2]);
+        cluster.changeBucket(plain.name(), settings -> settings.withVersioning(Versioning.ON));
+
+        assertThat(failedNames(
+                        () -> PastFolder.of(cluster, plain.name(), "", before).restore(DELETE)))
+                .containsExactly("a");
+        assertThat(plain.get("a")).hasSize(2);
+    }
+
+    @Test
+    void aQuotaDoesNotAdviseToDeleteTheVersionsThatARestoreNeeds() throws IOException {
+        bucket.put("a", new byte[100]);
+        Instant before = moment();
+        overwrite("a");
+        ClusterAdmin.of(cluster).quotas().set(bucket.name(), Quota.NONE.withBytes(150));
+
+        assertThatThrownBy(() -> past("", before).restore(PLAIN))
+                .hasMessageContaining("raise the quota, or restore into another bucket")
+                .hasMessageNotContaining("Delete");
     }
 
     @Test

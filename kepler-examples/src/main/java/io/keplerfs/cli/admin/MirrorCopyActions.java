@@ -149,7 +149,7 @@ final class MirrorCopyActions {
 
     private MirrorCopy.RestoreOptions restoreOptions(Output output) {
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
-        Optional<Instant> time = to.map(text -> Words.named("--to", () -> TimeText.notInFuture(text, Instant.now())));
+        Optional<Instant> time = to.map(text -> Words.named("--to", () -> TimeText.restorePoint(text, Instant.now())));
         time.ifPresent(then -> output.note("Restoring what the target had at " + then));
         return time.map(options::withTime).orElse(options);
     }

@@ -42,7 +42,8 @@ public final class RestoreCommand extends ClientCommand {
             names = "--to",
             required = true,
             paramLabel = "TIME",
-            description = "Such as 2026-03-01T12:00+01:00, 2026-03-01 or '2h ago'. A time without a zone is in UTC.")
+            description = "Such as 2026-03-01T12:00+01:00, 2026-03-01 or '2h ago'. A time without a zone is in UTC. "
+                    + "A whole second includes the versions of that second.")
     private String to = "";
 
     @Option(
@@ -53,7 +54,7 @@ public final class RestoreCommand extends ClientCommand {
 
     @Option(
             names = "--delete-newer",
-            description = "Delete the files that have no version from that time or earlier. Their versions stay.")
+            description = "Delete the files that were created after that time. Their versions stay.")
     private boolean deleteNewer;
 
     @Mixin
@@ -69,7 +70,7 @@ public final class RestoreCommand extends ClientCommand {
     @Override
     public void check() {
         begunAt = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-        time = Words.named("--to", () -> TimeText.notInFuture(to, begunAt));
+        time = Words.named("--to", () -> TimeText.restorePoint(to, begunAt));
         folder.check(true);
         folder.checkGlobsIn(path);
         if (into.isPresent() && !into.get().key().isEmpty()) {
@@ -99,7 +100,9 @@ public final class RestoreCommand extends ClientCommand {
             throw incomplete;
         } finally {
             if (changed[0] > 0 && target.equals(path) && !folder.dryRun()) {
-                output.note("To take this back, restore --to " + begunAt);
+                // A whole second would include what this restore has written.
+                output.note("To take this back, restore --to "
+                        + (begunAt.toEpochMilli() % 1000 == 0 ? begunAt.plus(1, ChronoUnit.MICROS) : begunAt));
             }
         }
     }

@@ -29,12 +29,12 @@ class RestoreCommandTest {
             await().until(() -> System.currentTimeMillis() > then.toEpochMilli());
             bucket.put("docs/a", new byte[] {2});
             bucket.put("docs/new", new byte[] {3});
-            String to = "--to=" + then;
+            String to = "--to=" + then.plusNanos(1000);
 
             var dry = terminal.run("restore", "box/docs/", to, "--dry-run");
             assertThat(dry.out()).contains("would restore a", "dry run: 1 restored (1 B), 1 skipped");
             assertThat(dry.err())
-                    .contains("as of " + then, "skipped new", "--delete-newer deletes it")
+                    .contains("as of " + then.plusNanos(1000), "skipped new", "--delete-newer deletes it")
                     .doesNotContain("take this back");
             assertThat(terminal.run("restore", "box", to, "--into", "copy").exitCode())
                     .isZero();

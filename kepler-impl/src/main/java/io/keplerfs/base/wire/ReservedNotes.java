@@ -2,6 +2,7 @@ package io.keplerfs.base.wire;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.ExpiredHistory;
 import java.util.Map;
 import java.util.Optional;
 
@@ -35,9 +36,12 @@ public final class ReservedNotes {
         return bucket.equals(SYSTEM_BUCKET) && find(settings.notes(), MARK).isPresent();
     }
 
-    /** The settings for a copy of the bucket in another cluster, which must not send to the targets of the original. */
+    /** The settings for a copy of the bucket in another cluster, which must not send to the targets of the original, and has another history. */
     public static BucketSettings withoutRules(BucketSettings settings) {
-        return find(settings.notes(), FOLLOWERS).isPresent() ? settings.withoutNote(FOLLOWERS) : settings;
+        BucketSettings copy = ExpiredHistory.of(settings).equals(ExpiredHistory.NONE)
+                ? settings
+                : settings.withoutNote(ExpiredHistory.NOTE);
+        return find(copy.notes(), FOLLOWERS).isPresent() ? copy.withoutNote(FOLLOWERS) : copy;
     }
 
     /** Whether a change of notes adds, changes or removes a reserved one. */

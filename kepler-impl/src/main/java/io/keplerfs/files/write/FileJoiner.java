@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
@@ -80,12 +81,29 @@ public final class FileJoiner {
                 ? find(pieces.get(0), options.timeout())
                         .thenCompose(source -> describe(bucket, key, source, options)
                                 .thenCompose(described -> copy(bucket, key, source, described, patience)))
+                        .exceptionallyCompose(Futures.recover(
+                                ForbiddenException.class,
+                                refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
                 : joinAll(bucket, key, pieces, options, patience);
         return !options.isRetry()
                 ? written
                 : written.thenCompose(file -> asStored(file, options.timeout()))
                         .exceptionallyCompose(Futures.recover(
                                 NotFoundException.class, gone -> earlierAttempt(bucket, key, options, gone)));
+    }
+
+    /** The usual advice for a full bucket is to delete older versions. Whoever restores one must keep them. */
+    private static ForbiddenException explained(ForbiddenException refused, String bucket, String key, Piece source) {
+        boolean restores = source.version().isPresent()
+                && source.bucket().equals(bucket)
+                && source.key().equals(key);
+        return restores && refused.isQuotaExceeded()
+                ? ForbiddenException.quotaExceeded(
+                        "the quota of bucket '" + bucket + "' has no room for the restored copy, which counts as one"
+                                + " more version. Have an operator raise the quota, or restore into another bucket."
+                                + " Keep the versions, because the restore needs them",
+                        refused)
+                : refused;
     }
 
     /** Gathers the bytes of the first pieces as long as they fit into a manifest. Only a larger file needs an upload. */

@@ -10,6 +10,7 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
@@ -61,7 +62,8 @@ record BucketRestore(
 
     /** @param files the versions of each key, the oldest first. They are read twice if the bucket keeps versions */
     void run(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
-        Map<String, String> notes = Maps.filterKeys(settings.notes(), note -> !note.equals(LAST_LIFECYCLE_ROUND));
+        Map<String, String> notes = Maps.filterKeys(
+                settings.notes(), note -> !note.equals(LAST_LIFECYCLE_ROUND) && !note.equals(ExpiredHistory.NOTE));
         restoreNotes(Maps.filterKeys(notes, note -> !note.equals(LIFECYCLE_RULES)));
         restoreFiles(files);
         restoreNotes(Maps.filterKeys(notes, LIFECYCLE_RULES::equals));

@@ -66,8 +66,7 @@ final class MixedLevels {
                 .map(known -> known.current().clusterId())
                 .findFirst()
                 .orElse(clusterId);
-        List<WholeNode> old =
-                world.members().stream().filter(this::isOld).toList();
+        List<WholeNode> old = world.members().stream().filter(this::isOld).toList();
         int choice = random.nextInt(10);
         if (choice < 6 && !old.isEmpty()) {
             restart(old.get(random.nextInt(old.size())), Release.THIS);
@@ -173,7 +172,8 @@ final class MixedLevels {
                 .filter(row -> row.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
                 .map(RegisterRow::value);
         if (node.isServing() && Stream.concat(settings, votes).anyMatch(bytes -> isNews(bytes, node))) {
-            world.violation("the old release can open the disk of " + node.name() + ", which has a view of a later level");
+            world.violation(
+                    "the old release can open the disk of " + node.name() + ", which has a view of a later level");
         }
     }
 
@@ -199,7 +199,8 @@ final class MixedLevels {
         if ((isNewQuery && !knowsLevelTwo)
                 || isNews(bytes, node)
                 || (!knowsKind && kind != MessageKind.LEVEL_PROMISE.code())) {
-            world.violation(node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
+            world.violation(
+                    node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }
     }
 

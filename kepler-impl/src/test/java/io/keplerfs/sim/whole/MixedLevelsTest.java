@@ -2,9 +2,9 @@ package io.keplerfs.sim.whole;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
-import io.keplerfs.cluster.view.Release;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

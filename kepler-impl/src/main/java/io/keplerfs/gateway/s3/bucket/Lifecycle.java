@@ -2,8 +2,10 @@ package io.keplerfs.gateway.s3.bucket;
 
 import com.google.common.collect.Iterables;
 import com.google.common.hash.Hashing;
+import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PartUploadInfo;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.time.Duration;
@@ -11,8 +13,10 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -103,6 +107,26 @@ record Lifecycle(List<LifecycleRule> rules, Duration day) {
     boolean hasNoncurrentExpired(FileInfo version, Instant replacedAt, long newer, Instant now) {
         return matching(version)
                 .anyMatch(rule -> newer >= rule.keptNoncurrent() && havePassed(rule.noncurrentDays(), replacedAt, now));
+    }
+
+    /** Adds what a round at this time may remove. A horizon in the future stems from a wrong clock, and is taken back to the present. */
+    ExpiredHistory afterRound(ExpiredHistory before, Instant now) {
+        Map<String, Instant> horizons = new HashMap<>();
+        before.horizons().forEach((prefix, horizon) -> horizons.put(prefix, Times.min(horizon, now)));
+        boolean removesKeys = before.removesKeys();
+        boolean leavesGaps = before.leavesGaps();
+        for (LifecycleRule rule : rules) {
+            if (rule.noncurrentDays().isPresent()) {
+                Instant horizon =
+                        now.minus(day.multipliedBy(rule.noncurrentDays().get()));
+                horizons.merge(rule.filter().prefix(), horizon, Times::max);
+                leavesGaps |= !rule.filter().needsOnlyTheKey();
+            }
+            removesKeys |= rule.removesLoneMarkers()
+                    || rule.days().isPresent()
+                    || rule.date().isPresent();
+        }
+        return new ExpiredHistory(horizons, removesKeys, leavesGaps);
     }
 
     /** The earliest time at which an unfinished upload is aborted. */

@@ -2,6 +2,8 @@ package io.keplerfs.gateway.s3.bucket;
 
 import com.google.common.primitives.Longs;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.ExpiredHistory;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -97,10 +99,13 @@ public final class LifecycleRounds implements AutoCloseable {
 
     private void walk(BucketInfo seen) throws KeplerException, InterruptedException {
         LifecycleTime now = clock.get();
+        Lifecycle rules = BucketLifecycle.of(seen).orElseThrow().withDay(day);
+        BucketSettings settings = seen.settings();
+        if (settings.versioning() != BucketSettings.Versioning.OFF) {
+            settings = rules.afterRound(ExpiredHistory.of(settings), now.wall()).addTo(settings);
+        }
         BucketInfo claimed = cluster.replaceSettings(
-                seen,
-                seen.settings().withNote(LAST_ROUND, Long.toString(now.wall().toEpochMilli())));
-        Lifecycle rules = BucketLifecycle.of(claimed).orElseThrow().withDay(day);
+                seen, settings.withNote(LAST_ROUND, Long.toString(now.wall().toEpochMilli())));
         new LifecycleWalk(cluster, claimed, rules, now, removers).run(ListOptions.MAX_PAGE_SIZE);
     }
 

@@ -1,0 +1,66 @@
+package io.keplerfs.folder;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.ExpiredHistory;
+import io.keplerfs.FileVersion;
+import io.keplerfs.Hold;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Tells where the versions that a bucket still has do not prove what it had at one time. */
+final class HistoryGaps {
+    private final ExpiredHistory expired;
+    private final Instant time;
+    private final boolean existedThen;
+
+    HistoryGaps(BucketInfo bucket, Instant time) {
+        this.expired = ExpiredHistory.of(bucket.settings());
+        this.time = time;
+        this.existedThen = !time.isBefore(bucket.createdAt());
+    }
+
+    /**
+     * Says why the state of one key is unknown. Empty if it is known.
+     *
+     * @param then the newest version or marker that is not after the time
+     * @param next the oldest one after the time
+     */
+    Optional<String> ofKey(@Nullable FileVersion then, @Nullable FileVersion next) {
+        if (next == null || !existedThen) {
+            return Optional.empty();
+        }
+        Instant replacedAt = next.file().modifiedAt();
+        Optional<Instant> horizon = expired.horizonOf(next.file().key()).filter(time::isBefore);
+        Optional<Instant> reached = horizon.filter(until -> !replacedAt.isAfter(until));
+        if (then != null) {
+            boolean outlastsNewer =
+                    expired.leavesGaps() || !then.file().notes().hold().equals(Hold.NONE);
+            return reached.filter(until -> outlastsNewer)
+                    .map(until -> beyond(until) + ", so it may have had another version than the "
+                            + (then.marker() ? "delete marker " : "version ")
+                            + then.file().version());
+        } else if (next.marker()) {
+            return Optional.of("it lies beyond retention: it was deleted at " + replacedAt
+                    + ", and the bucket has no version from before that");
+        } else if (!next.file().versioned()) {
+            return Optional.of("it was written at " + replacedAt
+                    + " while the bucket kept no versions, so nothing tells what it was before");
+        }
+        return (expired.removesKeys() ? horizon : reached)
+                .map(until -> beyond(until) + ", and its oldest version is from " + replacedAt);
+    }
+
+    /** Says why files with this prefix may be gone of which not even a marker is left. */
+    Optional<String> ofVanishedKeys(String prefix) {
+        return expired.horizonBelow(prefix)
+                .filter(until -> existedThen && expired.removesKeys() && time.isBefore(until))
+                .map(until -> "files may be missing that nothing can name, because " + time
+                        + " lies beyond retention: lifecycle rules have removed files that were deleted up to " + until
+                        + ", with their delete markers");
+    }
+
+    private static String beyond(Instant horizon) {
+        return "it lies beyond retention: lifecycle rules have removed versions that were replaced up to " + horizon;
+    }
+}
