@@ -16,6 +16,7 @@ services:
   node-a:
     <<: *node
     environment: { <<: *settings, NODE_ID: node-a, ADVERTISE_HOST: node-a }
+    ports: [ "127.0.0.1:3000:3000" ] # the web console and the HTTP API, for this machine only
     volumes: [ "a:/data" ]
   node-b:
     <<: *node

@@ -68,7 +68,7 @@ class ReadmeTest {
     @Test
     void everyCommandOfTheReadmeAndTheFirstStepsExists() throws IOException {
         String pages = Files.readString(README) + Files.readString(START);
-        List<String> commands = Pattern.compile("(?m)(?:^|bin/|[0-9] )kepler ([a-z]+)")
+        List<String> commands = Pattern.compile("(?m)(?:^|bin/|[0-9$] )kepler ([a-z]+)")
                 .matcher(pages)
                 .results()
                 .map((MatchResult match) -> match.group(1))
