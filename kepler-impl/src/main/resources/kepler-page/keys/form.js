@@ -4,7 +4,9 @@ import { Field, Tick } from '../ui/dialogs.js';
 import { dateAndTime } from '../ui/format.js';
 import { html } from '../ui/html.js';
 
-export const RIGHTS = [['read', 'May read in'], ['write', 'May write in'], ['buckets', 'May create and delete']];
+export const RIGHTS = [
+  ['read', 'May read in'], ['write', 'May write in'], ['buckets', 'May create and delete these buckets'],
+];
 
 const DAY_MILLIS = 86_400_000;
 const LIFETIMES = [['1 day', 1], ['30 days', 30], ['1 year', 365]];

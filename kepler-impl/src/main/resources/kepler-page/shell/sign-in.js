@@ -19,6 +19,10 @@ function Introduction() {
   return html`<p>You are connected to <b>${label}</b>. Any node of this cluster will do.</p>`;
 }
 
+const FirstKey = () => html`
+  <small>No key yet? Ask your operator, or run this on a node, with its CLUSTER_SECRET:</small>
+  <pre class="code">kepler access new admin --operate --read '*' --write '*' --buckets '*'</pre>`;
+
 export function SignIn() {
   const [error, setError] = useState(null);
   useEffect(() => document.getElementById('key').focus(), []);
@@ -45,7 +49,7 @@ export function SignIn() {
         <button class="main">Sign in</button>
         ${session.state.auth === 'open'
           ? html`<button type="button" class="quiet" onClick=${cancel}>Go back without a key</button>`
-          : html`<small>No key yet? Whoever runs this cluster can make one for you.</small>`}
+          : html`<${FirstKey}/>`}
       </form>
     </main>`;
 }

@@ -59,6 +59,7 @@ class PageAccessIT {
                 key(Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*").with(Right.BUCKETS, "*"));
         browser.open(nodes.a().url())
                 .awaitElement("#key:focus")
+                .awaitText(".sign-in", "kepler access new")
                 .fill("#key", key.key().id())
                 .fill("#secret", "wrong")
                 .press("Enter");
