@@ -1,0 +1,57 @@
+package io.keplerfs.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.cli.console.CommandEnvironment;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+
+/** Generates docs/reference/cli.md from the help of the commands. */
+class CommandReferenceTest {
+    private static final Path PAGE = Path.of("..", "docs", "reference", "cli.md");
+    private static final String WRITE = "rewrite";
+    private static final String REGENERATE = "mvn -B test -pl kepler-examples -am -Dtest=CommandReferenceTest"
+            + " -Dsurefire.failIfNoSpecifiedTests=false -D" + WRITE + "=true";
+
+    @Test
+    void thePageHasTheHelpOfEveryCommand() throws IOException {
+        String generated = page(Kepler.commands(CommandEnvironment.system(Map.of())));
+        if (Boolean.getBoolean(WRITE)) {
+            Files.writeString(PAGE, generated);
+        }
+
+        assertThat(generated).contains("## kepler put\n", "--create-bucket");
+        assertThat(Files.readAllLines(PAGE))
+                .withFailMessage("%s is outdated. Regenerate it with: %s", PAGE, REGENERATE)
+                .isEqualTo(generated.lines().toList());
+    }
+
+    private static String page(CommandLine kepler) {
+        List<CommandLine> commands = kepler.getSubcommands().values().stream()
+                .distinct()
+                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
+                .toList();
+        String index = commands.stream()
+                .map(command -> "[" + command.getCommandName() + "](#kepler-" + command.getCommandName() + ")")
+                .collect(Collectors.joining(", "));
+        return "# All commands and options\n\n<!-- Generated from the help of the commands: " + REGENERATE + " -->\n\n"
+                + "This is the output of `kepler COMMAND --help`. [Commands](commands.md) explains names, patterns and profiles.\n\n"
+                + index + "\n"
+                + commands.stream().map(CommandReferenceTest::section).collect(Collectors.joining());
+    }
+
+    private static String section(CommandLine command) {
+        String help = command.getUsageMessage(Ansi.OFF)
+                .lines()
+                .map(String::stripTrailing)
+                .collect(Collectors.joining("\n"));
+        return "\n## kepler " + command.getCommandName() + "\n```text\n" + help + "\n```\n";
+    }
+}
