@@ -1,15 +1,14 @@
 package io.keplerfs.folder;
 
+import java.text.Normalizer;
 import io.keplerfs.FileInfo;
 import io.keplerfs.text.Excerpt;
-import io.keplerfs.text.Glob;
+import io.keplerfs.folder.GlobTokens.Token;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.BiPredicate;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Chooses files for {@link Folder#find}. Each method adds a condition, and a file must meet them all. Immutable. */
@@ -24,39 +23,36 @@ public final class FileQuery {
     }
 
     /**
-     * The text after the last slash of the key matches one of these globs.
+     * The text after the last slash of the key matches one of these globs, as for {@code find -name}. Braces list alternatives.
      *
-     * @throws IllegalArgumentException if a text is no glob, or has a slash
+     * @throws IllegalArgumentException if a text is empty, is no glob, or has a slash
      */
     public FileQuery named(String... globs) {
-        return named(globs, UnaryOperator.identity());
+        return named(globs, 0);
     }
 
     /** As {@link #named}, in any letter case. */
     public FileQuery namedIgnoringCase(String... globs) {
-        return named(globs, text -> text.toLowerCase(Locale.ROOT));
+        return named(globs, Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
     }
 
-    private FileQuery named(String[] globs, UnaryOperator<String> form) {
-        List<Pattern> patterns =
-                Stream.of(globs).map(form).map(FileQuery::compile).toList();
+    private FileQuery named(String[] globs, int flags) {
+        List<Pattern> patterns = Stream.of(globs).flatMap(glob -> compile(glob, flags)).toList();
         return and((name, file) -> {
-            String last = form.apply(name.substring(name.lastIndexOf('/') + 1));
+            String last = Normalizer.normalize(name.substring(name.lastIndexOf('/') + 1), Normalizer.Form.NFC);
             return patterns.stream().anyMatch(pattern -> pattern.matcher(last).matches());
         });
     }
 
-    private static Pattern compile(String glob) {
-        if (glob.contains("/")) {
+    private static Stream<Pattern> compile(String glob, int flags) {
+        if (glob.isEmpty()) {
+            throw new IllegalArgumentException("the glob '' names no file. For all files, write *");
+        } else if (glob.contains("/")) {
             throw new IllegalArgumentException(
                     "'" + Excerpt.of(glob) + "' has a slash, so it matches no name. An include matches paths");
         }
-        try {
-            return Glob.compile(glob);
-        } catch (PatternSyntaxException malformed) {
-            throw new IllegalArgumentException(
-                    "'" + Excerpt.of(glob) + "' is no glob: " + malformed.getDescription(), malformed);
-        }
+        return GlobTokens.alternatives(glob, GlobTokens.of(glob)).stream()
+                .map(tokens -> Pattern.compile(tokens.stream().map(Token::regex).collect(Collectors.joining()), flags));
     }
 
     /** The name within the folder passes this filter. */

@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Random;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
@@ -127,6 +128,18 @@ class PathsTest {
     @Test
     void everyGlobMatchesAsOnUnix() {
         for (String glob : GLOBS) {
+            assertThat(matches(FILES.system, glob)).as(glob).isEqualTo(matches(FileSystems.getDefault(), glob));
+        }
+    }
+
+    @Test
+    void randomGlobsMatchAsOnUnix() {
+        String characters = "aab-^![[]]{},*?/\\&";
+        Random random = new Random(1);
+        for (int round = 0; round < 5000; round++) {
+            StringBuilder text = new StringBuilder();
+            random.ints(1 + random.nextInt(6), 0, characters.length()).forEach(at -> text.append(characters.charAt(at)));
+            String glob = text.toString();
             assertThat(matches(FILES.system, glob)).as(glob).isEqualTo(matches(FileSystems.getDefault(), glob));
         }
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.cli.commands;
 
+import picocli.CommandLine.Mixin;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -8,7 +9,6 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.folder.FileQuery;
-import io.keplerfs.folder.NameFilter;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.io.IOException;
@@ -47,11 +47,8 @@ public final class FindCommand extends ClientCommand {
             description = "As --name, in any letter case.")
     private List<String> namesInAnyCase = new ArrayList<>();
 
-    @Option(names = "--include", paramLabel = "GLOB", description = "Only paths that match, as for 'kepler sync'.")
-    private List<String> included = new ArrayList<>();
-
-    @Option(names = "--exclude", paramLabel = "GLOB", description = "No paths that match, as for 'kepler sync'.")
-    private List<String> excluded = new ArrayList<>();
+    @Mixin
+    private final FilterFlags globs = new FilterFlags();
 
     @Option(names = "--larger", paramLabel = "SIZE", description = "More bytes than this, such as 5MB.")
     private Optional<String> larger = Optional.empty();
@@ -96,23 +93,16 @@ public final class FindCommand extends ClientCommand {
         } else if (endWithNul && output().json()) {
             throw new IllegalArgumentException("give --print0 or --json, not both");
         }
-        GlobArguments.refuseLists("--name", names);
-        GlobArguments.refuseLists("--iname", namesInAnyCase);
-        GlobArguments.refuseLists("--include", included);
-        GlobArguments.refuseLists("--exclude", excluded);
-        for (FilePath path : paths) {
-            GlobArguments.refuseOwnPath("--include", included, path);
-            GlobArguments.refuseOwnPath("--exclude", excluded, path);
-        }
+        GlobArguments.refuseSlips("--name", names);
+        GlobArguments.refuseSlips("--iname", namesInAnyCase);
+        paths.forEach(globs::checkGlobsIn);
         query();
     }
 
     private FileQuery query() {
         FileQuery query = FileQuery.ALL
                 .withinDepth(depth)
-                .passing(NameFilter.ALL
-                        .withInclude(included.toArray(String[]::new))
-                        .withExclude(excluded.toArray(String[]::new)));
+                .passing(globs.filter());
         query = names.isEmpty() ? query : query.named(names.toArray(String[]::new));
         query = namesInAnyCase.isEmpty() ? query : query.namedIgnoringCase(namesInAnyCase.toArray(String[]::new));
         query = larger.isEmpty() ? query : query.largerThan(Conversions.size("--larger", larger.get()));
@@ -129,6 +119,7 @@ public final class FindCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         FileQuery query = query();
+        globs.noteOrder(output);
         boolean complete = true;
         for (FilePath path : FilePath.orAllBuckets(paths, cluster)) {
             Iterator<FileInfo> found = path.folderIn(cluster).find(query).iterator();

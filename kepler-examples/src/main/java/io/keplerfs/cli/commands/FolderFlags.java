@@ -1,5 +1,6 @@
 package io.keplerfs.cli.commands;
 
+import picocli.CommandLine.Mixin;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.Output;
@@ -7,26 +8,13 @@ import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.text.PathText;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options of all commands that work on a whole folder. */
 final class FolderFlags {
-    @Option(
-            names = "--include",
-            paramLabel = "GLOB",
-            description = "Take only files of the folder that match, such as '*.jpg'. Can be repeated.")
-    private List<String> included = new ArrayList<>();
-
-    @Option(
-            names = "--exclude",
-            paramLabel = "GLOB",
-            description =
-                    "Leave files of the folder alone that match, as in a .gitignore: '*.tmp', '/build', 'cache/'. "
-                            + "Can be repeated, and wins over --include.")
-    private List<String> excluded = new ArrayList<>();
+    @Mixin
+    private final FilterFlags globs = new FilterFlags();
 
     @Option(names = "--dry-run", description = "List what would happen to the folder, and change nothing.")
     private boolean dryRun;
@@ -46,30 +34,30 @@ final class FolderFlags {
         return PathText.argument(name);
     }
 
+    boolean hasIncludes() {
+        return globs.hasIncludes();
+    }
+
     boolean dryRun() {
         return dryRun;
     }
 
     /** Refuses bad values, and these options without a folder. A dry run that is ignored would do harm. */
     void check(boolean recursive) {
-        if (!recursive && (dryRun || parallel.isPresent() || !included.isEmpty() || !excluded.isEmpty())) {
+        if (!recursive && (dryRun || parallel.isPresent() || !globs.isEmpty())) {
             throw new IllegalArgumentException(
                     "--include, --exclude, --dry-run and --parallel are for folders. Add -r");
         }
-        GlobArguments.refuseLists("--include", included);
-        GlobArguments.refuseLists("--exclude", excluded);
         options();
     }
 
     /** Refuses globs that repeat the name of this source or target. */
     void checkGlobsIn(FilePath folder) {
-        GlobArguments.refuseOwnPath("--include", included, folder);
-        GlobArguments.refuseOwnPath("--exclude", excluded, folder);
+        globs.checkGlobsIn(folder);
     }
 
     void checkGlobsIn(Path directory) {
-        GlobArguments.refuseOwnPath("--include", included, directory);
-        GlobArguments.refuseOwnPath("--exclude", excluded, directory);
+        globs.checkGlobsIn(directory);
     }
 
     /** Checks a folder that the command writes to. */
@@ -82,14 +70,14 @@ final class FolderFlags {
 
     /** Runs a call with these options, and shows what it does. */
     ExitCode run(Output output, FolderOutput.Verb verb, Object folder, FolderOutput.Call call) throws IOException {
+        globs.noteOrder(output);
         new FolderOutput(output, verb, folder.toString(), dryRun).show(options(), call);
         return ExitCode.OK;
     }
 
     private FolderOptions options() {
         FolderOptions options = FolderOptions.defaults()
-                .withInclude(included.toArray(String[]::new))
-                .withExclude(excluded.toArray(String[]::new))
+                .withFilter(globs.filter())
                 .withParallelism(parallel.orElse(FolderOptions.DEFAULT_PARALLELISM));
         return dryRun ? options.withDryRun() : options;
     }

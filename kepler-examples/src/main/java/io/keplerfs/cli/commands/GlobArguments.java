@@ -8,14 +8,25 @@ import java.util.regex.Pattern;
 /** Refuses globs that would match other files than their writer means. An exclude that matches nothing lets a command delete all. */
 final class GlobArguments {
     /** The parts of a glob in which a comma has a clear meaning: an escape, brackets and braces. */
-    private static final Pattern ENCLOSED = Pattern.compile("(?s)\\\\.|\\[[^\\]]*\\]|\\{[^}]*\\}");
+    private static final Pattern ENCLOSED = Pattern.compile("(?s)\\\\.|\\[[!^]?\\]?(\\[:\\w+:\\]|[^\\]])*\\]|\\{[^}]*\\}");
+
+    /** cmd.exe keeps single quotes, and an exec line or a text editor passes on the others. */
+    private static final Pattern QUOTED = Pattern.compile("(?s)['\"\u2018\u201c].*['\"\u2019\u201d]");
+
+    private static final Pattern UNEXPANDED = Pattern.compile("\\$\\{\\w+}|(^|/)%[A-Za-z_]\\w{2,}%(/|$)|^~/.");
 
     private GlobArguments() {}
 
-    /** A comma may part two globs or belong to a name, and a wrong guess could delete files. */
-    static void refuseLists(String option, List<String> globs) {
+    /** Refuses what a shell should have removed or replaced. A comma may part two globs or belong to a name. */
+    static void refuseSlips(String option, List<String> globs) {
         for (String glob : globs) {
-            if (ENCLOSED.matcher(glob).replaceAll("").contains(",")) {
+            if (QUOTED.matcher(glob).matches()) {
+                throw new IllegalArgumentException(option + " " + glob + " has arrived with its quotes. In cmd.exe,"
+                        + " use double quotes. For a quote in a name, write [" + glob.charAt(0) + "]");
+            } else if (UNEXPANDED.matcher(glob).find()) {
+                throw new IllegalArgumentException(option + " '" + glob + "' has a variable or a ~ that no shell has"
+                        + " replaced. For such a name, write [$], [%] or [~]");
+            } else if (ENCLOSED.matcher(glob).replaceAll("").contains(",")) {
                 throw new IllegalArgumentException(option + " '" + glob + "' has a comma. Repeat " + option
                         + " for each glob. For a comma in a name, write [,]");
             }
@@ -46,13 +57,15 @@ final class GlobArguments {
     }
 
     private static void refuseStarts(String option, List<String> globs, List<String> starts) {
-        for (String glob : globs) {
+        for (String given : globs) {
+            String not = given.startsWith("!") ? "!" : "";
+            String glob = given.substring(not.length());
             for (String start : starts) {
                 if (!start.matches("[./]*") && glob.startsWith(start) && glob.length() > start.length()) {
                     String literal = glob.startsWith("/") ? "." + glob : "/" + glob.replaceFirst("^\\./", "");
-                    throw new IllegalArgumentException(option + " '" + glob + "' begins with " + start
-                            + ", but a glob applies inside that folder. Write '/" + glob.substring(start.length())
-                            + "'. If the folder has this whole path inside it, write '" + literal + "'");
+                    throw new IllegalArgumentException(option + " '" + given + "' begins with " + start
+                            + ", but a glob applies inside that folder. Write '" + not + "/" + glob.substring(start.length())
+                            + "'. If the folder has this whole path inside it, write '" + not + literal + "'");
                 }
             }
         }
