@@ -37,6 +37,15 @@ public final class FileStream extends FilterInputStream {
     }
 
     /** Copies in pieces of the size that suits the content. */
+    /**
+     * As {@link #saveTo}, but never replaces anything.
+     *
+     * @return false if the target exists, or has appeared during the call
+     */
+    public boolean saveIfAbsent(Path target) throws IOException {
+        return LocalFile.create(target, this);
+    }
+
     @Override
     public long transferTo(OutputStream target) throws IOException {
         return in.transferTo(target);

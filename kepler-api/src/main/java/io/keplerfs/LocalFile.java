@@ -1,5 +1,7 @@
 package io.keplerfs;
 
+import java.nio.file.LinkOption;
+import java.nio.file.FileAlreadyExistsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,7 +15,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.UUID;
 
 /** Writes a file on this machine so that it appears only when it is complete. */
@@ -31,11 +32,16 @@ final class LocalFile {
                 content.transferTo(device);
             }
         } else {
-            replaceFile(exists ? target.toRealPath() : target, content);
+            save(exists ? target.toRealPath() : target, content, true);
         }
     }
 
-    private static void replaceFile(Path target, InputStream content) throws IOException {
+    /** As {@link #replace}, but returns false if anything has the name of the target, even if it appears during the call. */
+    static boolean create(Path target, InputStream content) throws IOException {
+        return !Files.exists(target, LinkOption.NOFOLLOW_LINKS) && save(target, content, false);
+    }
+
+    private static boolean save(Path target, InputStream content, boolean replaces) throws IOException {
         Path directory = target.toAbsolutePath().getParent();
         if (directory == null || Files.isDirectory(target)) {
             throw new FileSystemException(target.toString(), null, "this is a directory. Name a file in it");
@@ -44,25 +50,45 @@ final class LocalFile {
         } else if (!Files.isWritable(directory)) {
             throw new AccessDeniedException(target.toString(), null, "its directory cannot be written");
         }
-        // The name of the target may be too long for an addition.
-        Path part = directory.resolve(".kepler-" + UUID.randomUUID() + ".part");
+        Path part = temporaryBeside(target);
         try {
             write(part, target, content);
+            if (!replaces) {
+                return renameIfFree(part, target);
+            }
             Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+            return true;
         } catch (Throwable failure) {
             remove(part, failure);
             throw failure;
         }
     }
 
+    /** The name of the file itself may be too long for an addition. */
+    static Path temporaryBeside(Path file) {
+        return file.toAbsolutePath().resolveSibling(".kepler-" + UUID.randomUUID() + ".part");
+    }
+
+    /** A hard link fails atomically if the name is taken. A rename looks first, which must do on a disk without links. */
+    private static boolean renameIfFree(Path part, Path target) throws IOException {
+        try {
+            try {
+                Files.createLink(target, part);
+            } catch (FileSystemException | UnsupportedOperationException takenOrNoLinks) {
+                Files.move(part, target);
+            }
+            return true;
+        } catch (FileAlreadyExistsException taken) {
+            return false;
+        } finally {
+            Files.deleteIfExists(part);
+        }
+    }
+
     /** Forces the bytes to disk, because a crash after the rename could otherwise leave an empty file. */
     private static void write(Path part, Path target, InputStream content) throws IOException {
-        try (FileChannel file = FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel file = Files.isRegularFile(target) ? LocalAccess.createLike(target, part) : FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             markAsInUse(file);
-            PosixFileAttributeView before = Files.getFileAttributeView(target, PosixFileAttributeView.class);
-            if (before != null && Files.exists(target)) {
-                Files.setPosixFilePermissions(part, before.readAttributes().permissions());
-            }
             OutputStream out = Channels.newOutputStream(file);
             content.transferTo(out);
             file.force(true);

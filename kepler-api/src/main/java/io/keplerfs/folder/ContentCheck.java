@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import java.util.regex.Pattern;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -21,18 +22,19 @@ import java.util.HexFormat;
 /**
  * Says whether two files have the same bytes, and owns the two notes by which an upload makes that cheap.
  *
- * <p>Size and time prove nothing about a local file: reproducible builds give every file the same time. So the hash decides. A file
- * without the notes has the millisecond of its write as its time. Only a download of this very version gives a local file that time.
+ * <p>Size and time prove nothing about a local file: reproducible builds give every file the same time. So a hash decides, or
+ * the bytes themselves if the stored file has none.
  */
 final class ContentCheck {
     private static final String SHA256 = "folder-sha256";
     private static final String MODIFIED_AT = "folder-modified-at";
+    private static final Pattern MD5 = Pattern.compile("[0-9a-f]{32}");
     private static final int BUFFER_BYTES = 64 << 10;
 
     private ContentCheck() {}
 
     static Notes describe(Notes notes, Regular file, String sha256) {
-        return notes.with(SHA256, sha256).with(MODIFIED_AT, timeOf(file).toString());
+        return withTimeOf(file, notes.with(SHA256, sha256));
     }
 
     /** The time that a local copy gets. */
@@ -45,6 +47,15 @@ final class ContentCheck {
         }
     }
 
+    /** Whether an upload has noted another time than the local file has. The time of a write says nothing about a local file. */
+    static boolean differsInTime(Regular local, FileInfo stored) {
+        return stored.notes().pairs().containsKey(MODIFIED_AT) && !timeOf(local).equals(timeOf(stored));
+    }
+
+    static Notes withTimeOf(Regular file, Notes notes) {
+        return notes.with(MODIFIED_AT, timeOf(file).toString());
+    }
+
     private static Instant timeOf(Regular file) {
         return file.attributes().lastModifiedTime().toInstant();
     }
@@ -53,10 +64,12 @@ final class ContentCheck {
         String sha256 = stored.notes().pairs().get(SHA256);
         if (local.attributes().size() != stored.sizeBytes()) {
             return false;
-        } else if ((sha256 == null || options.trustsTimes()) && timeOf(local).equals(timeOf(stored))) {
+        } else if (options.trustsTimes() && timeOf(local).equals(timeOf(stored))) {
             return true;
         } else if (sha256 != null) {
             return sha256.equals(sha256(local.path()));
+        } else if (hasMd5(local, stored.notes().tag())) {
+            return true;
         }
         try (InputStream content = Files.newInputStream(local.path())) {
             return hasBytes(folder, stored, content, options);
@@ -74,6 +87,15 @@ final class ContentCheck {
         }
         try (InputStream content = source.bucket().open(original.key(), options.getOptions())) {
             return hasBytes(target, copy, content, options);
+        }
+    }
+
+    /** The tag of an S3 upload is often its MD5, which spares a download. Another tag proves no difference. */
+    private static boolean hasMd5(Regular local, String tag) throws IOException {
+        try {
+            return MD5.matcher(tag).matches() && tag.equals(hash(local.path(), MessageDigest.getInstance("MD5")));
+        } catch (NoSuchAlgorithmException disabled) {
+            return false;
         }
     }
 
@@ -99,7 +121,10 @@ final class ContentCheck {
     }
 
     static String sha256(Path file) throws IOException {
-        MessageDigest digest = newDigest();
+        return hash(file, newDigest());
+    }
+
+    private static String hash(Path file, MessageDigest digest) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         try (InputStream content = Files.newInputStream(file)) {
             for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {

@@ -38,6 +38,10 @@ public record FileResult(String name, Action action, long sizeBytes, String reas
         return new FileResult(name, Action.SKIPPED, 0, reason, Optional.empty());
     }
 
+    static FileResult targetExists(String name) {
+        return skipped(name, "the target exists");
+    }
+
     static FileResult failed(String name, IOException failure) {
         return new FileResult(name, Action.FAILED, 0, reasonOf(failure), Optional.of(failure));
     }

@@ -1,5 +1,7 @@
 package io.keplerfs.folder;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -105,8 +107,9 @@ public final class Folder {
         return syncFrom(directory, FolderOptions.defaults());
     }
 
-    /** {@linkplain #upload(Path, FolderOptions) Uploads} the files that are missing here, or that have other bytes. */
+    /** {@linkplain #upload(Path, FolderOptions) Uploads} the files that are missing here, that have other bytes, or that lack the content type, metadata or notes of {@link FolderOptions#withPuts}. */
     public FolderReport syncFrom(Path directory, FolderOptions options) throws IOException {
+        refuseEmptyPath(directory, options);
         return FolderRun.execute(
                 "sync " + directory + " to " + this, options, run -> new FolderUpload(run, directory, this).sync());
     }
@@ -118,6 +121,7 @@ public final class Folder {
 
     /** {@linkplain #download(Path, FolderOptions) Downloads} the files that are missing there, or that have other bytes. */
     public FolderReport syncTo(Path directory, FolderOptions options) throws IOException {
+        refuseEmptyPath(directory, options);
         return FolderRun.execute(
                 "sync " + this + " to " + directory, options, run -> new FolderDownload(run, this, directory).sync());
     }
@@ -127,7 +131,7 @@ public final class Folder {
         return syncTo(target, FolderOptions.defaults());
     }
 
-    /** {@linkplain #copyTo(Folder, FolderOptions) Copies} the files that are missing there, or that have other bytes. */
+    /** {@linkplain #copyTo(Folder, FolderOptions) Copies} the files that are missing there, or that differ in bytes, content type, metadata or notes. */
     public FolderReport syncTo(Folder target, FolderOptions options) throws IOException {
         return FolderRun.execute(
                 "sync " + this + " to " + target, options, run -> new FolderCopy(run, this, target).sync());
@@ -139,7 +143,7 @@ public final class Folder {
     }
 
     /**
-     * Copies all files into a folder of any bucket of the same cluster. No byte moves. If the target lies inside this folder, its files
+     * Copies all files into a folder of any bucket of the same cluster, as {@link Bucket#copy} does. If the target lies inside this folder, its files
      * are left out. If this folder lies inside the target, a file fails whose copy would be in this folder.
      *
      * @throws NotFoundException if no key begins with the prefix of this folder
@@ -162,6 +166,9 @@ public final class Folder {
      * replaces meanwhile stays, and counts as failed.
      */
     public FolderReport moveTo(Folder target, FolderOptions options) throws IOException {
+        if (options.maxDelete().isPresent()) {
+            throw new IllegalArgumentException("a move deletes only what it has copied, so it takes no withMaxDelete()");
+        }
         return FolderRun.execute(
                 "move " + this + " to " + target,
                 withoutDelete(options),
@@ -186,10 +193,17 @@ public final class Folder {
     /**
      * Deletes some files of this folder. One that does not exist is {@linkplain FileResult.Action#UNCHANGED unchanged}.
      *
-     * @param names keys without the prefix. They are read once, while the call runs
+     * @param names keys without the prefix. They are read once, while the call runs. A limit of deletes holds them in memory
      */
     public FolderReport delete(Iterable<String> names, FolderOptions options) throws IOException {
-        return FolderRun.execute("delete in " + this, options, run -> new FolderRemoval(run, this).delete(names));
+        Iterable<String> all = options.maxDelete().isPresent() ? inMemory(names) : names;
+        return FolderRun.execute("delete in " + this, options, run -> new FolderRemoval(run, this).delete(all));
+    }
+
+    private static List<String> inMemory(Iterable<String> names) {
+        List<String> all = new ArrayList<>();
+        names.forEach(all::add);
+        return all;
     }
 
     /** As {@link #purge(FolderOptions)}, with the default options. */
@@ -267,6 +281,13 @@ public final class Folder {
                 throw outcome;
             }
             throw failure;
+        }
+    }
+
+    /** Java reads an empty path as the working directory, but it mostly comes from a setting that is missing. */
+    private static void refuseEmptyPath(Path directory, FolderOptions options) {
+        if (options.deletes() && directory.toString().isEmpty()) {
+            throw new IllegalArgumentException("the path of a sync with delete is empty. The working directory is '.'");
         }
     }
 

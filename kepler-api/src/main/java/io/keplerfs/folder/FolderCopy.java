@@ -1,5 +1,7 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.ForbiddenException;
+import java.io.UncheckedIOException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
@@ -57,7 +59,7 @@ final class FolderCopy {
                 throw refused;
             }
         }
-        return FileResult.skipped(name, "the target exists");
+        return FileResult.targetExists(name);
     }
 
     void copyAll() throws IOException {
@@ -65,10 +67,41 @@ final class FolderCopy {
     }
 
     void moveAll() throws IOException {
+        run.guards().confirmOverwrites(this::countOverwrites);
         submitAll(Mode.MOVE);
     }
 
+    /** Returns -1 if the key may write the target, but not list it. */
+    private long countOverwrites() throws IOException {
+        source.requireSource();
+        StoredFiles files = new StoredFiles(source, options.filter());
+        StoredFiles present = new StoredFiles(target, NameFilter.ALL);
+        long count = 0;
+        for (FileInfo file = nextOf(files); file != null; file = nextOf(files)) {
+            try {
+                FileInfo old = present.find(source.nameOf(file));
+                count += old == null || StoredFiles.isMarker(old) || isInInner(target, source, old.key()) ? 0 : 1;
+            } catch (UncheckedIOException failure) {
+                if (failure.getCause() instanceof ForbiddenException) {
+                    return -1;
+                }
+                throw failure;
+            }
+        }
+        return count;
+    }
+
+    private boolean hasNoFile() {
+        StoredFiles files = new StoredFiles(source, options.filter());
+        FileInfo file = nextOf(files);
+        while (file != null && StoredFiles.isMarker(file)) {
+            file = nextOf(files);
+        }
+        return file == null;
+    }
+
     void sync() throws IOException {
+        run.guards().confirmIfEmpty(this::hasNoFile);
         submitAll(Mode.SYNC);
         if (run.awaitRightToDelete()) {
             deleteExtras();
@@ -116,7 +149,7 @@ final class FolderCopy {
         } else if (isInInner(target, source, key)) {
             throw new InvalidRequestException(
                     "its copy " + key + " would be in the source. Go through a folder outside of " + source);
-        } else if (old != null && ContentCheck.isSame(source, file, target, old, options)) {
+        } else if (options.isRehearsal() || (old != null && isSame(file, old))) {
             return FileResult.of(name, Action.UNCHANGED, file.sizeBytes());
         }
         return unlessPresent(run, target, name, () -> {
@@ -125,6 +158,11 @@ final class FolderCopy {
             }
             return FileResult.of(name, Action.TRANSFERRED, file.sizeBytes());
         });
+    }
+
+    private boolean isSame(FileInfo original, FileInfo copy) throws IOException {
+        return DescriptionCheck.fitsCopy(original, copy, options.putOptions())
+                && ContentCheck.isSame(source, original, target, copy, options);
     }
 
     private FileResult move(String name, FileInfo file) throws IOException {

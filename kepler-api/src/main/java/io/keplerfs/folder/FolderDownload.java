@@ -2,6 +2,7 @@ package io.keplerfs.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import java.time.Duration;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileStream;
 import io.keplerfs.KeplerException;
@@ -40,6 +41,9 @@ final class FolderDownload {
     /** With less room than this, a failed write means a full disk, in whatever language the system says so. */
     private static final long FULL_BELOW_BYTES = 64 << 10;
 
+    /** {@link FileStream#saveTo} copies the ACL of a file in a temporary directory, which has no lock. */
+    private static final Duration LONGEST_LOCAL_COPY = Duration.ofDays(1);
+
     private final FolderRun run;
     private final FolderOptions options;
     private final Folder source;
@@ -67,6 +71,7 @@ final class FolderDownload {
     }
 
     void sync() throws IOException {
+        run.guards().confirmIfEmpty(() -> new StoredFiles(source, options.filter()).hasOnlyMarkers());
         fetch(true);
     }
 
@@ -82,11 +87,20 @@ final class FolderDownload {
             if (options.deletes()) {
                 deleteExtras();
             }
+            if (options.isRehearsal()) {
+                return;
+            }
             tree = new LocalTree(target, NameFilter.ALL, false, hasNoKey -> {}, this::removeIfAbandoned);
         }
-        StoredFiles files = new StoredFiles(source, options.filter());
-        for (FileInfo file = files.next(); file != null; file = files.next()) {
-            submit(file, compares);
+        try {
+            StoredFiles files = new StoredFiles(source, options.filter());
+            for (FileInfo file = files.next(); file != null; file = files.next()) {
+                submit(file, compares);
+            }
+        } finally {
+            if (tree != null) {
+                tree.close();
+            }
         }
     }
 
@@ -115,9 +129,12 @@ final class FolderDownload {
         Path path = LocalNames.resolve(target, name);
         makeDirectories(name.substring(0, name.lastIndexOf('/') + 1));
         if (find(name) instanceof Regular old) {
-            return sent -> compares && ContentCheck.isSame(old, source, file, options)
-                    ? FileResult.of(name, Action.UNCHANGED, file.sizeBytes())
-                    : write(name, file, path, sent);
+            return sent -> {
+                if (compares && ContentCheck.isSame(old, source, file, options)) {
+                    return keep(old, file);
+                }
+                return options.noClobber() ? FileResult.targetExists(name) : write(name, file, path, sent);
+            };
         }
         requireFree(name, path);
         arriving.add(folded(name));
@@ -126,6 +143,13 @@ final class FolderDownload {
             arriving.remove(folded(name));
             return written;
         };
+    }
+
+    private FileResult keep(Regular local, FileInfo stored) throws IOException {
+        if (ContentCheck.differsInTime(local, stored) && !options.dryRun() && !options.noClobber()) {
+            setTime(local.path(), stored);
+        }
+        return FileResult.of(local.name(), Action.UNCHANGED, stored.sizeBytes());
     }
 
     private void makeDirectories(String directory) throws IOException {
@@ -205,7 +229,12 @@ final class FolderDownload {
             return FileResult.of(name, Action.TRANSFERRED, file.sizeBytes());
         }
         try (FileStream content = source.bucket().open(file.key(), options.getOptions())) {
-            new FileStream(content.info(), watch(content, sent)).saveTo(path);
+            FileStream watched = new FileStream(content.info(), watch(content, sent));
+            if (!options.noClobber()) {
+                watched.saveTo(path);
+            } else if (!watched.saveIfAbsent(path)) {
+                return FileResult.targetExists(name);
+            }
             setTime(path, content.info());
             return FileResult.of(name, Action.TRANSFERRED, content.info().sizeBytes());
         } catch (IOException failure) {
@@ -250,10 +279,13 @@ final class FolderDownload {
     private void removeIfAbandoned(Path file) {
         try {
             BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class, NOFOLLOW_LINKS);
-            if (!options.dryRun()
-                    && found.isRegularFile()
-                    && found.lastModifiedTime().toInstant().isBefore(begunAt)
-                    && isUnlocked(file)) {
+            Instant changedAt = found.lastModifiedTime().toInstant();
+            if (options.dryRun()) {
+                return;
+            } else if (found.isRegularFile() && changedAt.isBefore(begunAt) && isUnlocked(file)) {
+                Files.delete(file);
+            } else if (found.isDirectory() && changedAt.isBefore(begunAt.minus(LONGEST_LOCAL_COPY))) {
+                Files.deleteIfExists(file.resolve("copy"));
                 Files.delete(file);
             }
         } catch (IOException | OverlappingFileLockException inUseOrGone) {
@@ -270,13 +302,13 @@ final class FolderDownload {
     /** Links, special files and empty directories stay, because no upload stores them. */
     private void deleteExtras() throws IOException {
         StoredFiles stored = new StoredFiles(source, NameFilter.ALL);
-        LocalTree local = new LocalTree(target, options.filter(), false, this::recordFailure, this::removeIfAbandoned);
+        try (LocalTree local = new LocalTree(target, options.filter(), false, this::recordFailure, this::removeIfAbandoned)) {
         for (Regular file = local.nextFile(); file != null; file = local.nextFile()) {
             run.requireRunning();
             if (stored.find(file.name()) == null) {
                 run.record(delete(file, stored));
             }
-        }
+        }}
     }
 
     private void recordFailure(FileResult omitted) {
@@ -290,6 +322,7 @@ final class FolderDownload {
         String name = file.name();
         try {
             if (!options.dryRun()) {
+                run.guards().claimDelete();
                 Files.deleteIfExists(file.path());
                 Path directory = file.path().getParent();
                 int slash = name.lastIndexOf('/');

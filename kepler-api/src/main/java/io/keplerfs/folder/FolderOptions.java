@@ -1,5 +1,7 @@
 package io.keplerfs.folder;
 
+import java.util.OptionalLong;
+import java.util.function.Predicate;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
@@ -11,7 +13,7 @@ import java.util.function.Consumer;
  * Says which files a call of a {@link Folder} takes, and who hears of them. Immutable: start from {@link #defaults()}, and refine it with
  * the {@code with} methods.
  *
- * <p>The two listeners are called one at a time, on the caller's thread and on threads of the call. Other files wait for them. If one
+ * <p>The listeners are called one at a time, on the caller's thread and on threads of the call. Other files wait for them. If one
  * throws, the call stops and throws that exception.
  */
 public final class FolderOptions {
@@ -57,6 +59,44 @@ public final class FolderOptions {
      */
     public FolderOptions withDelete() {
         return with(changed -> changed.deletes = true);
+    }
+
+    /**
+     * Limits how many files a sync, a delete, a purge or a restore may delete. The call counts them first. If there are more, it changes
+     * nothing and throws a {@link io.keplerfs.PreconditionFailedException}, as a dry run does at its end. Files that appear after the
+     * count fail once the limit is reached. A move takes no limit.
+     *
+     * @param files 0 or more. A purge counts versions
+     */
+    public FolderOptions withMaxDelete(long files) {
+        if (files < 0) {
+            throw new IllegalArgumentException("the limit of deletes is " + files + ", it must be 0 or more");
+        }
+        return with(changed -> changed.maxDelete = OptionalLong.of(files));
+    }
+
+    /**
+     * Replaces no file, neither in a bucket nor in a directory. A file whose target exists is {@linkplain FileResult.Action#SKIPPED
+     * skipped}, and a move keeps its source. A sync still deletes if it is told to.
+     */
+    public FolderOptions withNoClobber() {
+        return with(changed -> changed.noClobber = true);
+    }
+
+    /**
+     * Asks before a sync from an empty source deletes its target, and before a move replaces files. If the answer is false, the call
+     * changes nothing and throws a {@link io.keplerfs.PreconditionFailedException}. A dry run asks nothing.
+     */
+    public FolderOptions withConfirmation(Predicate<FolderRisk> confirmation) {
+        return with(changed -> changed.confirmation = Optional.of(confirmation));
+    }
+
+    /**
+     * Tells a listener each glob that has matched no name, once the call has tried all files. A mistyped exclude protects nothing from a
+     * delete, and a dry run shows that in time. Names in an excluded local directory are not read.
+     */
+    public FolderOptions withUnmatchedGlobs(Consumer<String> listener) {
+        return with(changed -> changed.unmatchedGlobs = Optional.of(listener));
     }
 
     /** Changes nothing, and reports what the call would do. */
@@ -133,6 +173,38 @@ public final class FolderOptions {
         }
     }
 
+    /** A silent dry run that only counts deletes, so that it reads no content. */
+    FolderOptions forRehearsal() {
+        return with(changed -> {
+            changed.dryRun = true;
+            changed.rehearsal = true;
+            changed.maxDelete = OptionalLong.empty();
+            changed.progress = Optional.empty();
+            changed.results = result -> {};
+            changed.unmatchedGlobs = Optional.empty();
+        });
+    }
+
+    boolean isRehearsal() {
+        return values.rehearsal;
+    }
+
+    OptionalLong maxDelete() {
+        return values.maxDelete;
+    }
+
+    boolean noClobber() {
+        return values.noClobber;
+    }
+
+    Optional<Predicate<FolderRisk>> confirmation() {
+        return values.confirmation;
+    }
+
+    Optional<Consumer<String>> unmatchedGlobs() {
+        return values.unmatchedGlobs;
+    }
+
     NameFilter filter() {
         return values.filter;
     }
@@ -166,7 +238,7 @@ public final class FolderOptions {
     }
 
     PutOptions putOptions() {
-        return values.puts;
+        return values.noClobber ? values.puts.withIfAbsent() : values.puts;
     }
 
     GetOptions getOptions() {
@@ -188,6 +260,11 @@ public final class FolderOptions {
         NameFilter filter = NameFilter.ALL;
         boolean deletes;
         boolean dryRun;
+        boolean rehearsal;
+        boolean noClobber;
+        OptionalLong maxDelete = OptionalLong.empty();
+        Optional<Predicate<FolderRisk>> confirmation = Optional.empty();
+        Optional<Consumer<String>> unmatchedGlobs = Optional.empty();
         boolean trustsTimes;
         boolean followsLinks;
         int parallelism = DEFAULT_PARALLELISM;
@@ -203,6 +280,11 @@ public final class FolderOptions {
             filter = from.filter;
             deletes = from.deletes;
             dryRun = from.dryRun;
+            rehearsal = from.rehearsal;
+            noClobber = from.noClobber;
+            maxDelete = from.maxDelete;
+            confirmation = from.confirmation;
+            unmatchedGlobs = from.unmatchedGlobs;
             trustsTimes = from.trustsTimes;
             followsLinks = from.followsLinks;
             parallelism = from.parallelism;

@@ -45,10 +45,19 @@ final class FolderRemoval {
     }
 
     private FolderRun.Task deletion(FileInfo file) {
-        return sent -> result(
-                folder.nameOf(file),
-                file.sizeBytes(),
-                options.dryRun() || bucket.delete(file.key(), options.deleteOptions()));
+        return limited(folder.nameOf(file), file.sizeBytes(), () -> options.dryRun() || bucket.delete(file.key(), options.deleteOptions()));
+    }
+
+    /** Counts against the limit once, however many attempts it takes. */
+    private FolderRun.Task limited(String name, long sizeBytes, FolderGuards.Probe<Boolean> delete) {
+        boolean[] claimed = new boolean[1];
+        return sent -> {
+            if (!claimed[0]) {
+                run.guards().claimDelete();
+                claimed[0] = true;
+            }
+            return result(name, sizeBytes, delete.get());
+        };
     }
 
     void delete(Iterable<String> names) throws IOException {
@@ -56,13 +65,9 @@ final class FolderRemoval {
         for (String name : names) {
             String key = folder.keyOf(name);
             if (options.filter().test(name)) {
-                run.submit(
-                        name,
-                        0,
-                        sent -> result(
-                                name,
-                                0,
-                                options.dryRun() ? bucket.exists(key) : bucket.delete(key, options.deleteOptions())));
+                FolderRun.Task delete = limited(name, 0, () -> options.dryRun() ? bucket.exists(key) : bucket.delete(key, options.deleteOptions()));
+                // A name without a file takes nothing of the limit.
+                run.submit(name, 0, sent -> options.maxDelete().isPresent() && !bucket.exists(key) ? result(name, 0, false) : delete.run(sent));
             }
         }
     }
@@ -76,7 +81,7 @@ final class FolderRemoval {
         for (PartUploadInfo upload : bucket.partUploads().list(folder.prefix())) {
             String name = upload.key().substring(folder.prefix().length());
             if (options.filter().test(name)) {
-                run.submit(name, 0, sent -> result(name, 0, options.dryRun() || abort(upload)));
+                run.submit(name, 0, limited(name, 0, () -> options.dryRun() || abort(upload)));
             }
         }
         run.awaitIdle();
@@ -89,10 +94,10 @@ final class FolderRemoval {
                 run.submit(
                         name,
                         loser.sizeBytes(),
-                        sent -> result(
+                        limited(
                                 name,
                                 loser.sizeBytes(),
-                                options.dryRun() || bucket.conflicts().drop(loser.key(), loser.version())));
+                                () -> options.dryRun() || bucket.conflicts().drop(loser.key(), loser.version())));
             }
         }
     }
@@ -159,24 +164,25 @@ final class FolderRemoval {
         }
 
         private void remove(FileInfo version) {
-            anyStays |= run.perform(name, version.sizeBytes(), sent -> removal(version))
+            anyStays |= run.perform(name, version.sizeBytes(), removal(version))
                             .action()
                     == Action.FAILED;
         }
 
-        private FileResult removal(FileInfo version) throws KeplerException {
-            try {
-                boolean existed = options.dryRun()
+        private FolderRun.Task removal(FileInfo version) {
+            FolderRun.Task delete = limited(name, version.sizeBytes(), () -> options.dryRun()
                         || bucket.versions()
                                 .delete(version.key(), version.version(), options.deleteOptions())
-                                .isPresent();
-                return result(name, version.sizeBytes(), existed);
+                                .isPresent());
+            return sent -> {
+            try {
+                return delete.run(sent);
             } catch (ForbiddenException refused) {
                 if (version.notes().hold().equals(Hold.NONE)) {
                     throw refused;
                 }
                 return FileResult.failed(name, refused); // says nothing about other files, so it must not stop the call
-            }
+            }};
         }
     }
 }

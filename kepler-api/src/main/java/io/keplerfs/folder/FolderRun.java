@@ -34,6 +34,7 @@ final class FolderRun {
 
     private final String what;
     private final FolderOptions options;
+    private final FolderGuards guards;
     private final ExecutorService workers;
 
     private final Map<Action, Long> counts = new EnumMap<>(Action.class);
@@ -61,9 +62,10 @@ final class FolderRun {
         void count(LongConsumer sizes) throws IOException;
     }
 
-    private FolderRun(String what, FolderOptions options) {
+    private FolderRun(String what, FolderOptions options, Plan plan) {
         this.what = what;
-        this.options = options;
+        this.options = options.unmatchedGlobs().isPresent() ? options.withFilter(options.filter().tracked()) : options;
+        this.guards = new FolderGuards(what, options, plan);
         this.workers = Executors.newFixedThreadPool(options.parallelism(), work -> {
             Thread thread = new Thread(work, "kepler-folder");
             thread.setDaemon(true);
@@ -72,10 +74,12 @@ final class FolderRun {
     }
 
     static FolderReport execute(String what, FolderOptions options, Plan plan) throws IOException {
-        FolderRun run = new FolderRun(what, options);
+        FolderRun run = new FolderRun(what, options, plan);
         try {
+            run.guards.checkLimitAhead();
             plan.submitTo(run);
             run.awaitIdle();
+            run.tellUnmatchedGlobs();
         } catch (UncheckedIOException failure) {
             run.stop(Thread.currentThread().isInterrupted() ? interrupted() : causeOf(failure));
         } catch (IOException failure) {
@@ -84,7 +88,17 @@ final class FolderRun {
             run.stop(failure);
         }
         run.endWorkers();
-        return run.outcome();
+        FolderReport report = run.outcome();
+        run.guards.checkLimit(report.deleted()); // only a dry run can be above it
+        return report;
+    }
+
+    private synchronized void tellUnmatchedGlobs() {
+        options.unmatchedGlobs().ifPresent(options.filter().unmatched()::forEach);
+    }
+
+    FolderGuards guards() {
+        return guards;
     }
 
     FolderOptions options() {

@@ -1,5 +1,7 @@
 package io.keplerfs.folder;
 
+import java.util.Optional;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -46,34 +48,48 @@ final class FolderUpload {
     }
 
     void sync() throws IOException {
+        run.guards().confirmIfEmpty(this::hasNoFile);
         send(new StoredFiles(target, NameFilter.ALL));
         if (run.awaitRightToDelete()) {
-            deleteExtras();
+            try (LocalTree tree = tree(toldBefore -> {}, toldBefore -> {})) {
+                deleteExtras(tree);
+            }
+        }
+    }
+
+    private boolean hasNoFile() throws IOException {
+        requireDirectory();
+        try (LocalTree tree = tree(toldLater -> {}, toldLater -> {})) {
+            return tree.nextFile() == null;
+        }
+    }
+
+    private void requireDirectory() throws IOException {
+        if (!Files.readAttributes(source, BasicFileAttributes.class).isDirectory()) {
+            throw new FileSystemException(source.toString(), null, "this is no directory");
         }
     }
 
     /** @param stored null to send the files without a comparison */
     private void send(@Nullable StoredFiles stored) throws IOException {
-        if (!Files.readAttributes(source, BasicFileAttributes.class).isDirectory()) {
-            throw new FileSystemException(source.toString(), null, "this is no directory");
-        }
+        requireDirectory();
         if (options.putOptions().durability() != Durability.FAST) { // fast puts work where a listing does not
             target.requireBucket();
         }
         run.count(this::count);
-        LocalTree tree = tree(run::record, this::skipTemporary);
+        try (LocalTree tree = tree(run::record, this::skipTemporary)) {
         for (Regular next = tree.nextFile(); next != null; next = tree.nextFile()) {
             Regular file = next;
             FileInfo old = stored == null ? null : stored.find(file.name());
             run.submit(file.name(), file.attributes().size(), sent -> update(file, old, sent));
-        }
+        }}
     }
 
     private void count(LongConsumer sizes) throws IOException {
-        LocalTree tree = tree(toldLater -> {}, toldLater -> {});
+        try (LocalTree tree = tree(toldLater -> {}, toldLater -> {})) {
         for (Regular file = tree.nextFile(); file != null; file = tree.nextFile()) {
             sizes.accept(file.attributes().size());
-        }
+        }}
     }
 
     private LocalTree tree(Consumer<FileResult> omitted, Consumer<Path> temporary) throws IOException {
@@ -90,8 +106,10 @@ final class FolderUpload {
 
     private FileResult update(Regular file, @Nullable FileInfo old, LongConsumer sent) throws IOException {
         long sizeBytes = file.attributes().size();
-        if (old != null && ContentCheck.isSame(file, target, old, options)) {
+        if (options.isRehearsal() || (old != null && bringUpToDate(file, old))) {
             return FileResult.of(file.name(), Action.UNCHANGED, sizeBytes);
+        } else if (old != null && options.putOptions().onlyIfAbsent()) {
+            return FileResult.targetExists(file.name());
         }
         String key = target.keyOf(file.name());
         return FolderCopy.unlessPresent(run, target, file.name(), () -> {
@@ -99,6 +117,24 @@ final class FolderUpload {
                     options.dryRun() ? sizeBytes : put(key, file, sent).sizeBytes();
             return FileResult.of(file.name(), Action.TRANSFERRED, storedBytes);
         });
+    }
+
+    /** False if that takes a put. Another time alone needs no new version. */
+    private boolean bringUpToDate(Regular file, FileInfo old) throws IOException {
+        PutOptions put = options.putOptions();
+        if (!DescriptionCheck.fitsUpload(old, put) || !ContentCheck.isSame(file, target, old, options)) {
+            return false;
+        }
+        try {
+            if (ContentCheck.differsInTime(file, old) && !options.dryRun() && !put.onlyIfAbsent()) {
+                target.bucket().annotate(old.key(), Optional.of(old.version()), notes -> ContentCheck.withTimeOf(file, notes));
+            }
+            return true;
+        } catch (NotFoundException replaced) {
+            return false;
+        } catch (ForbiddenException mayOnlyPut) {
+            return true; // a put would drop what an S3 client has added, such as an ACL, for the sake of a time
+        }
     }
 
     private FileInfo put(String key, Regular found, LongConsumer sent) throws IOException {
@@ -165,8 +201,7 @@ final class FolderUpload {
         }
     }
 
-    private void deleteExtras() throws IOException {
-        LocalTree tree = tree(toldBefore -> {}, toldBefore -> {});
+    private void deleteExtras(LocalTree tree) throws IOException {
         StoredFiles stored = new StoredFiles(target, options.filter());
         FolderRemoval removal = new FolderRemoval(run, target);
         for (FileInfo file = stored.next(); file != null; file = stored.next()) {

@@ -2,6 +2,7 @@ package io.keplerfs.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import java.io.Closeable;
 import io.keplerfs.folder.LocalEntry.Opaque;
 import io.keplerfs.folder.LocalEntry.Regular;
 import io.keplerfs.folder.LocalEntry.Subdirectory;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Reads a local tree in the order of keys, so that it can be compared with a listing. Use either {@link #nextFile} or {@link #find}.
  * For one thread.
  */
-final class LocalTree {
+final class LocalTree implements Closeable {
     private final NameFilter filter;
     private final boolean followsLinks;
     private final Consumer<FileResult> omitted;
@@ -120,13 +121,20 @@ final class LocalTree {
             if (entry != null) {
                 return entry;
             }
-            levels.pop();
+            levels.pop().names.close();
         }
         return null;
     }
 
     private void drop() {
         levels.getFirst().ahead.remove();
+    }
+
+    @Override
+    public void close() throws IOException {
+        while (!levels.isEmpty()) {
+            levels.pop().names.close();
+        }
     }
 
     /** One open directory. */
@@ -142,7 +150,7 @@ final class LocalTree {
         Level(String prefix, Path path) throws IOException {
             this.prefix = prefix;
             this.path = path;
-            this.names = new SortedNames(path, SortedNames.BUDGET_BYTES, stray -> report(prefix, stray));
+            this.names = new SortedNames(path, SortedNames.BUDGET_BYTES, Path.of(System.getProperty("java.io.tmpdir")), stray -> report(prefix, stray));
         }
 
         @Nullable

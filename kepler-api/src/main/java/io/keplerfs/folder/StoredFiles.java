@@ -37,6 +37,19 @@ final class StoredFiles {
         return peek() != null;
     }
 
+    /** Reads on until it finds a file that is no directory marker. */
+    boolean hasOnlyMarkers() {
+        FileInfo file = next();
+        while (file != null && isMarker(file)) {
+            file = next();
+        }
+        return file == null;
+    }
+
+    static boolean isMarker(FileInfo file) {
+        return file.key().endsWith("/") && file.sizeBytes() == 0;
+    }
+
     /** Null after the last file. */
     @Nullable
     FileInfo next() {

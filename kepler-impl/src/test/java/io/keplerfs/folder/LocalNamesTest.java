@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
+import org.junit.jupiter.api.io.TempDir;
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import com.google.common.jimfs.PathNormalization;
@@ -189,12 +190,34 @@ class LocalNamesTest extends FolderCase {
     }
 
     @Test
-    void aDirectoryBeyondTheBudgetIsReadInSeveralPasses() throws IOException {
+    void aDirectoryBeyondTheBudgetIsReadOnce(@TempDir Path scratch) throws IOException {
+        List<String> names = IntStream.range(0, 200).mapToObj(number -> "\u00e9" + number).sorted().toList();
+        List<String> read = new ArrayList<>();
+        Path directory = work.resolve("directory");
+        Files.createDirectory(directory);
+        for (String name : names) {
+            Files.createFile(LocalNames.entryOf(directory, name));
+        }
+
+        try (SortedNames sorted = new SortedNames(directory, 1000, scratch, stray -> {})) {
+            Files.move(directory, work.resolve("gone"));
+            for (String name = sorted.peek(); name != null; name = sorted.peek()) {
+                read.add(name);
+                sorted.drop();
+            }
+        }
+
+        assertThat(read).isEqualTo(names);
+        assertThat(scratch).isEmptyDirectory();
+    }
+
+    @Test
+    void withoutATemporaryFileItIsReadInSeveralPasses() throws IOException {
         List<String> names = IntStream.range(0, 200)
                 .mapToObj(number -> number + "x".repeat(number % 50))
                 .sorted()
                 .toList();
-        SortedNames sorted = new SortedNames(write(work, names.toArray(String[]::new)), 1000, stray -> {});
+        SortedNames sorted = new SortedNames(write(work, names.toArray(String[]::new)), 1000, work.resolve("none"), stray -> {});
 
         List<String> read = new ArrayList<>();
         for (String name = sorted.peek(); name != null; name = sorted.peek()) {

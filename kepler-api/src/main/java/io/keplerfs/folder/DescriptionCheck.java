@@ -1,0 +1,42 @@
+package io.keplerfs.folder;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+
+/** Says whether a stored file has the content type, the metadata and the notes that a transfer would give it. */
+final class DescriptionCheck {
+    private DescriptionCheck() {}
+
+    /** A local file has no description, so only what the options give counts. What another writer has set stays. */
+    static boolean fitsUpload(FileInfo stored, PutOptions put) {
+        Notes notes = put.notes();
+        return (!namesType(put) || put.contentType().equals(stored.contentType()))
+                && (put.metadata().isEmpty() || put.metadata().equals(stored.metadata()))
+                && (notes.tag().isEmpty() || notes.tag().equals(stored.notes().tag()))
+                && stored.notes().pairs().entrySet().containsAll(notes.pairs().entrySet())
+                && isHeldIfWanted(stored, notes);
+    }
+
+    /** Follows the rules of {@link io.keplerfs.Bucket#join} for what a copy inherits. */
+    static boolean fitsCopy(FileInfo original, FileInfo copy, PutOptions put) {
+        boolean inherits = put.notes().equals(Notes.NONE) && put.notesAtEnd().isEmpty();
+        boolean inheritsType = inherits && put.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE);
+        Notes notes = inherits ? original.notes() : put.notes();
+        return copy.contentType().equals(inheritsType ? original.contentType() : put.contentType())
+                && copy.metadata().equals(inherits && put.metadata().isEmpty() ? original.metadata() : put.metadata())
+                && (put.notesAtEnd().isPresent() || copy.notes().withHold(Hold.NONE).equals(notes.withHold(Hold.NONE)))
+                && isHeldIfWanted(copy, put.notes());
+    }
+
+    /** Only options that were given a type keep it for any name. */
+    private static boolean namesType(PutOptions put) {
+        return put.withContentTypeOf("any.html").contentType().equals(put.contentType());
+    }
+
+    /** The end of a retention moves with each call, and is no reason for another version. */
+    private static boolean isHeldIfWanted(FileInfo stored, Notes wanted) {
+        return wanted.hold().equals(Hold.NONE) || !stored.notes().hold().equals(Hold.NONE);
+    }
+}
