@@ -2,6 +2,7 @@ package io.keplerfs;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -78,6 +79,14 @@ public final class CopyAccess {
     /** Whether the notes have an owner or an ACL. Other notes are the same under every rule, so they need no look at the buckets. */
     public static boolean hasGrants(Notes notes) {
         return notes.pairs().containsKey(ACL) || notes.pairs().containsKey(OWNER);
+    }
+
+    /** Whether any rule gives a copy of the original this owner and this ACL. For a caller that does not know the buckets. */
+    public static boolean canResultIn(Notes original, Notes copy) {
+        return Arrays.stream(Kept.values())
+                .map(kept -> keep(kept, original).pairs())
+                .anyMatch(pairs -> Objects.equals(pairs.get(ACL), copy.pairs().get(ACL))
+                        && Objects.equals(pairs.get(OWNER), copy.pairs().get(OWNER)));
     }
 
     /** The notes for a copy that has the key of its original. */

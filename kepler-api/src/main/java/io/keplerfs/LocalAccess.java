@@ -53,7 +53,8 @@ final class LocalAccess {
                         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                         PosixFilePermissions.asFileAttribute(PRIVATE));
         try {
-            PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS);
+            PosixFileAttributeView view =
+                    Files.getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS);
             boolean sameGroup = setGroup(view, before);
             view.setPermissions(sameGroup && (copied || !favoursGroup) ? mode : withoutGroupDifference(mode));
             setOwner(view, before);

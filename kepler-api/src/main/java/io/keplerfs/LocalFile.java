@@ -1,7 +1,5 @@
 package io.keplerfs;
 
-import java.nio.file.LinkOption;
-import java.nio.file.FileAlreadyExistsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -9,8 +7,10 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -87,7 +87,9 @@ final class LocalFile {
 
     /** Forces the bytes to disk, because a crash after the rename could otherwise leave an empty file. */
     private static void write(Path part, Path target, InputStream content) throws IOException {
-        try (FileChannel file = Files.isRegularFile(target) ? LocalAccess.createLike(target, part) : FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel file = Files.isRegularFile(target)
+                ? LocalAccess.createLike(target, part)
+                : FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             markAsInUse(file);
             OutputStream out = Channels.newOutputStream(file);
             content.transferTo(out);

@@ -85,6 +85,33 @@ class LocalFileTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX owners")
+    void rootKeepsOwnerAndGroup() throws IOException {
+        Path file = Files.writeString(directory.resolve("file"), "old and longer");
+        assumeThat(Files.getAttribute(file, "unix:uid")).isEqualTo(0);
+        Files.setAttribute(file, "unix:uid", 1234);
+        Files.setAttribute(file, "unix:gid", 5678);
+        for (String mode : new String[] {"rw-r-----", "rw-r--r--"}) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+
+            LocalFile.replace(file, new ByteArrayInputStream(new byte[] {1}));
+
+            assertThat(Files.readAttributes(file, "unix:uid,gid"))
+                    .containsEntry("uid", 1234)
+                    .containsEntry("gid", 5678);
+            assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString(mode));
+            assertThat(file).hasBinaryContent(new byte[] {1});
+            assertThat(directory).isDirectoryNotContaining(other -> !other.equals(file));
+        }
+    }
+
+    @Test
+    void anotherGroupGainsNoRight() {
+        assertThat(LocalAccess.withoutGroupDifference(PosixFilePermissions.fromString("rw-rw-r-x")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-r--r--"));
+    }
+
+    @Test
     void aDirectoryIsNotReplaced() {
         assertThatThrownBy(() -> LocalFile.replace(Path.of("/"), InputStream.nullInputStream()))
                 .hasMessageContaining("is a directory");

@@ -1,6 +1,5 @@
 package io.keplerfs.folder;
 
-import java.util.regex.Pattern;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -18,6 +17,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * Says whether two files have the same bytes, and owns the two notes by which an upload makes that cheap.

@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.CopyAccess;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
@@ -26,8 +27,17 @@ final class DescriptionCheck {
         Notes notes = inherits ? original.notes() : put.notes();
         return copy.contentType().equals(inheritsType ? original.contentType() : put.contentType())
                 && copy.metadata().equals(inherits && put.metadata().isEmpty() ? original.metadata() : put.metadata())
-                && (put.notesAtEnd().isPresent() || copy.notes().withHold(Hold.NONE).equals(notes.withHold(Hold.NONE)))
+                && (put.notesAtEnd().isPresent() || hasNotes(copy.notes(), notes))
                 && isHeldIfWanted(copy, put.notes());
+    }
+
+    /** A copy may lack grants, because {@link CopyAccess} drops some by the settings of the buckets. It never has more. */
+    private static boolean hasNotes(Notes copy, Notes wanted) {
+        CopyAccess noGrants = CopyAccess.UNKNOWN_SOURCE;
+        return noGrants.notesOf(copy)
+                        .withHold(Hold.NONE)
+                        .equals(noGrants.notesOf(wanted).withHold(Hold.NONE))
+                && CopyAccess.canResultIn(wanted, copy);
     }
 
     /** Only options that were given a type keep it for any name. */

@@ -1,9 +1,9 @@
 package io.keplerfs.folder;
 
-import java.text.Normalizer;
 import io.keplerfs.FileInfo;
-import io.keplerfs.text.Excerpt;
 import io.keplerfs.folder.GlobTokens.Token;
+import io.keplerfs.text.Excerpt;
+import java.text.Normalizer;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BiPredicate;
@@ -37,7 +37,8 @@ public final class FileQuery {
     }
 
     private FileQuery named(String[] globs, int flags) {
-        List<Pattern> patterns = Stream.of(globs).flatMap(glob -> compile(glob, flags)).toList();
+        List<Pattern> patterns =
+                Stream.of(globs).flatMap(glob -> compile(glob, flags)).toList();
         return and((name, file) -> {
             String last = Normalizer.normalize(name.substring(name.lastIndexOf('/') + 1), Normalizer.Form.NFC);
             return patterns.stream().anyMatch(pattern -> pattern.matcher(last).matches());

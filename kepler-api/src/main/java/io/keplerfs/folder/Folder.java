@@ -1,7 +1,5 @@
 package io.keplerfs.folder;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -11,6 +9,8 @@ import io.keplerfs.NotFoundException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -167,7 +167,8 @@ public final class Folder {
      */
     public FolderReport moveTo(Folder target, FolderOptions options) throws IOException {
         if (options.maxDelete().isPresent()) {
-            throw new IllegalArgumentException("a move deletes only what it has copied, so it takes no withMaxDelete()");
+            throw new IllegalArgumentException(
+                    "a move deletes only what it has copied, so it takes no withMaxDelete()");
         }
         return FolderRun.execute(
                 "move " + this + " to " + target,

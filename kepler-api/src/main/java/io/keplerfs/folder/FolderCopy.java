@@ -1,7 +1,5 @@
 package io.keplerfs.folder;
 
-import io.keplerfs.ForbiddenException;
-import java.io.UncheckedIOException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
@@ -12,6 +10,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;

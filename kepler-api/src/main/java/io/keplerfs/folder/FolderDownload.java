@@ -2,7 +2,6 @@ package io.keplerfs.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import java.time.Duration;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileStream;
 import io.keplerfs.KeplerException;
@@ -23,6 +22,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.text.Normalizer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Set;
@@ -302,13 +302,15 @@ final class FolderDownload {
     /** Links, special files and empty directories stay, because no upload stores them. */
     private void deleteExtras() throws IOException {
         StoredFiles stored = new StoredFiles(source, NameFilter.ALL);
-        try (LocalTree local = new LocalTree(target, options.filter(), false, this::recordFailure, this::removeIfAbandoned)) {
-        for (Regular file = local.nextFile(); file != null; file = local.nextFile()) {
-            run.requireRunning();
-            if (stored.find(file.name()) == null) {
-                run.record(delete(file, stored));
+        try (LocalTree local =
+                new LocalTree(target, options.filter(), false, this::recordFailure, this::removeIfAbandoned)) {
+            for (Regular file = local.nextFile(); file != null; file = local.nextFile()) {
+                run.requireRunning();
+                if (stored.find(file.name()) == null) {
+                    run.record(delete(file, stored));
+                }
             }
-        }}
+        }
     }
 
     private void recordFailure(FileResult omitted) {

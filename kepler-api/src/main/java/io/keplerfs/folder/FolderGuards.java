@@ -34,8 +34,9 @@ final class FolderGuards {
     void checkLimit(long files) throws PreconditionFailedException {
         long limit = options.maxDelete().orElse(Long.MAX_VALUE);
         if (files > limit) {
-            throw new PreconditionFailedException(what + " would delete " + files + (files == 1 ? " file" : " files")
-                    + ", and the limit is " + limit + ". Check the list of a dry run, and raise the limit if it is right");
+            throw new PreconditionFailedException(
+                    what + " would delete " + files + (files == 1 ? " file" : " files") + ", and the limit is " + limit
+                            + ". Check the list of a dry run, and raise the limit if it is right");
         }
     }
 

@@ -1,13 +1,13 @@
 package io.keplerfs.folder;
 
-import java.util.OptionalLong;
-import java.util.function.Predicate;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Says which files a call of a {@link Folder} takes, and who hears of them. Immutable: start from {@link #defaults()}, and refine it with

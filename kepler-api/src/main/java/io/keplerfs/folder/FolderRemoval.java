@@ -45,7 +45,10 @@ final class FolderRemoval {
     }
 
     private FolderRun.Task deletion(FileInfo file) {
-        return limited(folder.nameOf(file), file.sizeBytes(), () -> options.dryRun() || bucket.delete(file.key(), options.deleteOptions()));
+        return limited(
+                folder.nameOf(file),
+                file.sizeBytes(),
+                () -> options.dryRun() || bucket.delete(file.key(), options.deleteOptions()));
     }
 
     /** Counts against the limit once, however many attempts it takes. */
@@ -65,9 +68,17 @@ final class FolderRemoval {
         for (String name : names) {
             String key = folder.keyOf(name);
             if (options.filter().test(name)) {
-                FolderRun.Task delete = limited(name, 0, () -> options.dryRun() ? bucket.exists(key) : bucket.delete(key, options.deleteOptions()));
+                FolderRun.Task delete = limited(
+                        name,
+                        0,
+                        () -> options.dryRun() ? bucket.exists(key) : bucket.delete(key, options.deleteOptions()));
                 // A name without a file takes nothing of the limit.
-                run.submit(name, 0, sent -> options.maxDelete().isPresent() && !bucket.exists(key) ? result(name, 0, false) : delete.run(sent));
+                run.submit(
+                        name,
+                        0,
+                        sent -> options.maxDelete().isPresent() && !bucket.exists(key)
+                                ? result(name, 0, false)
+                                : delete.run(sent));
             }
         }
     }
@@ -164,25 +175,28 @@ final class FolderRemoval {
         }
 
         private void remove(FileInfo version) {
-            anyStays |= run.perform(name, version.sizeBytes(), removal(version))
-                            .action()
-                    == Action.FAILED;
+            anyStays |= run.perform(name, version.sizeBytes(), removal(version)).action() == Action.FAILED;
         }
 
         private FolderRun.Task removal(FileInfo version) {
-            FolderRun.Task delete = limited(name, version.sizeBytes(), () -> options.dryRun()
-                        || bucket.versions()
-                                .delete(version.key(), version.version(), options.deleteOptions())
-                                .isPresent());
+            FolderRun.Task delete = limited(
+                    name,
+                    version.sizeBytes(),
+                    () -> options.dryRun()
+                            || bucket.versions()
+                                    .delete(version.key(), version.version(), options.deleteOptions())
+                                    .isPresent());
             return sent -> {
-            try {
-                return delete.run(sent);
-            } catch (ForbiddenException refused) {
-                if (version.notes().hold().equals(Hold.NONE)) {
-                    throw refused;
+                try {
+                    return delete.run(sent);
+                } catch (ForbiddenException refused) {
+                    if (version.notes().hold().equals(Hold.NONE)) {
+                        throw refused;
+                    }
+                    return FileResult.failed(
+                            name, refused); // says nothing about other files, so it must not stop the call
                 }
-                return FileResult.failed(name, refused); // says nothing about other files, so it must not stop the call
-            }};
+            };
         }
     }
 }

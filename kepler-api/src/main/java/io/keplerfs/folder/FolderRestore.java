@@ -192,6 +192,7 @@ final class FolderRestore {
             }
             FileInfo extra = Objects.requireNonNull(current);
             if (!options.dryRun()) {
+                run.guards().claimDelete();
                 target.bucket().delete(extra.key(), options.deleteOptions().withIfMatch(extra.etag()));
             }
             return FileResult.of(past.name(), Action.DELETED, extra.sizeBytes());

@@ -64,7 +64,9 @@ final class FolderRun {
 
     private FolderRun(String what, FolderOptions options, Plan plan) {
         this.what = what;
-        this.options = options.unmatchedGlobs().isPresent() ? options.withFilter(options.filter().tracked()) : options;
+        this.options = options.unmatchedGlobs().isPresent()
+                ? options.withFilter(options.filter().tracked())
+                : options;
         this.guards = new FolderGuards(what, options, plan);
         this.workers = Executors.newFixedThreadPool(options.parallelism(), work -> {
             Thread thread = new Thread(work, "kepler-folder");

@@ -1,12 +1,11 @@
 package io.keplerfs.folder;
 
-import java.util.Optional;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.folder.LocalEntry.Opaque;
@@ -19,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,18 +78,20 @@ final class FolderUpload {
         }
         run.count(this::count);
         try (LocalTree tree = tree(run::record, this::skipTemporary)) {
-        for (Regular next = tree.nextFile(); next != null; next = tree.nextFile()) {
-            Regular file = next;
-            FileInfo old = stored == null ? null : stored.find(file.name());
-            run.submit(file.name(), file.attributes().size(), sent -> update(file, old, sent));
-        }}
+            for (Regular next = tree.nextFile(); next != null; next = tree.nextFile()) {
+                Regular file = next;
+                FileInfo old = stored == null ? null : stored.find(file.name());
+                run.submit(file.name(), file.attributes().size(), sent -> update(file, old, sent));
+            }
+        }
     }
 
     private void count(LongConsumer sizes) throws IOException {
         try (LocalTree tree = tree(toldLater -> {}, toldLater -> {})) {
-        for (Regular file = tree.nextFile(); file != null; file = tree.nextFile()) {
-            sizes.accept(file.attributes().size());
-        }}
+            for (Regular file = tree.nextFile(); file != null; file = tree.nextFile()) {
+                sizes.accept(file.attributes().size());
+            }
+        }
     }
 
     private LocalTree tree(Consumer<FileResult> omitted, Consumer<Path> temporary) throws IOException {
@@ -127,7 +129,8 @@ final class FolderUpload {
         }
         try {
             if (ContentCheck.differsInTime(file, old) && !options.dryRun() && !put.onlyIfAbsent()) {
-                target.bucket().annotate(old.key(), Optional.of(old.version()), notes -> ContentCheck.withTimeOf(file, notes));
+                target.bucket()
+                        .annotate(old.key(), Optional.of(old.version()), notes -> ContentCheck.withTimeOf(file, notes));
             }
             return true;
         } catch (NotFoundException replaced) {

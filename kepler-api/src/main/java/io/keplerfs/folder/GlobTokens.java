@@ -103,7 +103,8 @@ final class GlobTokens {
         }
         List<Token> after = rest.subList(close + 1, rest.size());
         // An empty choice at the end would leave the directory, and so mean all its files.
-        boolean needsName = after.isEmpty() && (open == 0 || before.get(open - 1).is(Kind.SLASH));
+        boolean needsName =
+                after.isEmpty() && (open == 0 || before.get(open - 1).is(Kind.SLASH));
         for (int start = 0, end = 0; end <= close; end++) {
             if (end == close || rest.get(end).isMark(",")) {
                 if (end > start || !needsName) {
@@ -151,8 +152,7 @@ final class GlobTokens {
                 ? "[]{},!# \\".indexOf(escaped) < 0
                 : Character.isLetterOrDigit(escaped) || escaped == '_';
         if (separates) {
-            throw invalid(
-                    given, "paths have forward slashes, also on Windows. For a backslash in a name, write two");
+            throw invalid(given, "paths have forward slashes, also on Windows. For a backslash in a name, write two");
         }
         return escaped;
     }

@@ -45,7 +45,8 @@ final class IgnorePattern {
     private Form form(List<Token> alternative, boolean anchored) {
         List<Token> path = withoutLastSlash(alternative);
         int dot = path.size() > 1 && path.get(0).sample().equals(".") ? 1 : 0;
-        List<Token> tokens = path.size() > dot && path.get(dot).is(Kind.SLASH) ? path.subList(dot + 1, path.size()) : path;
+        List<Token> tokens =
+                path.size() > dot && path.get(dot).is(Kind.SLASH) ? path.subList(dot + 1, path.size()) : path;
         if (tokens.isEmpty()) {
             throw new IllegalArgumentException(
                     "the glob '" + Excerpt.of(text) + "' names no file. For all files, write *");

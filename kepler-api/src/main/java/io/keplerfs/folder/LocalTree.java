@@ -2,10 +2,10 @@ package io.keplerfs.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import java.io.Closeable;
 import io.keplerfs.folder.LocalEntry.Opaque;
 import io.keplerfs.folder.LocalEntry.Regular;
 import io.keplerfs.folder.LocalEntry.Subdirectory;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -150,7 +150,11 @@ final class LocalTree implements Closeable {
         Level(String prefix, Path path) throws IOException {
             this.prefix = prefix;
             this.path = path;
-            this.names = new SortedNames(path, SortedNames.BUDGET_BYTES, Path.of(System.getProperty("java.io.tmpdir")), stray -> report(prefix, stray));
+            this.names = new SortedNames(
+                    path,
+                    SortedNames.BUDGET_BYTES,
+                    Path.of(System.getProperty("java.io.tmpdir")),
+                    stray -> report(prefix, stray));
         }
 
         @Nullable

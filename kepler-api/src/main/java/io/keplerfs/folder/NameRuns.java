@@ -27,7 +27,8 @@ final class NameRuns implements Closeable {
     private static final int BUFFER_BYTES = 4 << 10;
 
     private final FileChannel file;
-    private final PriorityQueue<Head> heads = new PriorityQueue<>(Comparator.comparing(Head::name, StoredFiles::compare));
+    private final PriorityQueue<Head> heads =
+            new PriorityQueue<>(Comparator.comparing(Head::name, StoredFiles::compare));
 
     /** The lowest name that is left of a run. */
     private record Head(String name, int following, DataInputStream rest) {}

@@ -15,6 +15,7 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -117,6 +119,69 @@ class FolderTest extends FolderCase {
         folder.syncFrom(work, heard);
 
         assertThat(namesOf(TRANSFERRED)).containsExactly("other");
+    }
+
+    @Test
+    void aChangeThatKeepsSizeAndTimeIsNoticedInADownloadedFile() throws IOException {
+        store("top/a");
+        folder.syncTo(work);
+        FileTime time = Files.getLastModifiedTime(work.resolve("a"));
+        Files.setLastModifiedTime(Files.writeString(work.resolve("a"), "TOP/A"), time);
+
+        folder.syncFrom(work);
+
+        assertThat(contents(folder)).containsExactly(entry("a", "TOP/A"));
+    }
+
+    @Test
+    void aSyncCarriesTypeMetadataNotesAndTime() throws IOException {
+        Path source = write(work.resolve("source"), "a");
+        Path copy = work.resolve("copy");
+        Folder mirror = Folder.of(newBucket());
+        PutOptions typed = PutOptions.defaults().withContentType("text/csv");
+        for (PutOptions put : List.of(PutOptions.defaults(), typed, typed.withMetadata("by", "ada"))) {
+            assertThat(folder.syncFrom(source, heard.withPuts(put)).transferred())
+                    .isOne();
+            assertThat(folder.syncTo(mirror).transferred()).isOne();
+        }
+        bucket.annotate("top/a", Optional.empty(), notes -> notes.with("state", "checked"));
+        assertThat(folder.syncTo(mirror).transferred()).isOne();
+        folder.syncTo(copy);
+        Files.setLastModifiedTime(source.resolve("a"), FileTime.fromMillis(1_000_000));
+
+        assertThat(folder.syncFrom(source).unchanged()).isOne();
+        assertThat(folder.syncTo(copy).unchanged()).isOne();
+
+        assertThat(Files.getLastModifiedTime(copy.resolve("a")).toMillis()).isEqualTo(1_000_000);
+        assertThat(bucket.find("top/a").orElseThrow().metadata()).containsEntry("by", "ada");
+    }
+
+    @Test
+    void aCallAboveTheLimitOfDeletesChangesNothing() throws IOException {
+        store("top/a", "top/b", "other/c");
+        write(work, "d", "e");
+        FolderOptions one = DELETE.withMaxDelete(1);
+
+        assertThatThrownBy(() -> folder.syncFrom(work, one)).isInstanceOf(PreconditionFailedException.class);
+        assertThatThrownBy(() -> folder.syncTo(work, one)).isInstanceOf(PreconditionFailedException.class);
+        assertThatThrownBy(() -> Folder.of(bucket, "other").syncTo(folder, one))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThatThrownBy(() -> folder.purge(one)).isInstanceOf(PreconditionFailedException.class);
+
+        assertThat(keys()).containsExactly("other/c", "top/a", "top/b");
+        assertThat(contents(work)).containsOnlyKeys("d", "e");
+        assertThat(folder.delete(List.of("none", "a"), one).deleted()).isOne();
+    }
+
+    @Test
+    void noClobberKeepsALocalFileThatAppearsMeanwhile() throws IOException {
+        store("top/a", "top/b");
+
+        disturbed("open", key -> write(work, "a"))
+                .download(work, heard.withNoClobber().withParallelism(1).withInclude("a"));
+
+        assertThat(namesOf(SKIPPED)).containsExactly("a");
+        assertThat(contents(work)).containsExactly(entry("a", "a"));
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import org.junit.jupiter.api.io.TempDir;
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import com.google.common.jimfs.PathNormalization;
@@ -24,6 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -191,7 +191,10 @@ class LocalNamesTest extends FolderCase {
 
     @Test
     void aDirectoryBeyondTheBudgetIsReadOnce(@TempDir Path scratch) throws IOException {
-        List<String> names = IntStream.range(0, 200).mapToObj(number -> "\u00e9" + number).sorted().toList();
+        List<String> names = IntStream.range(0, 200)
+                .mapToObj(number -> "\u00e9" + number)
+                .sorted()
+                .toList();
         List<String> read = new ArrayList<>();
         Path directory = work.resolve("directory");
         Files.createDirectory(directory);
@@ -217,7 +220,8 @@ class LocalNamesTest extends FolderCase {
                 .mapToObj(number -> number + "x".repeat(number % 50))
                 .sorted()
                 .toList();
-        SortedNames sorted = new SortedNames(write(work, names.toArray(String[]::new)), 1000, work.resolve("none"), stray -> {});
+        SortedNames sorted =
+                new SortedNames(write(work, names.toArray(String[]::new)), 1000, work.resolve("none"), stray -> {});
 
         List<String> read = new ArrayList<>();
         for (String name = sorted.peek(); name != null; name = sorted.peek()) {

@@ -32,19 +32,46 @@ class NameFilterTest {
             logs/*        | logs/ logs/a/b    | logs d/logs/a
             """)
     void aGlobMatches(String glob, String matching, String others) {
-        assertThat(matching.split(" ")).allMatch(NameFilter.ALL.withInclude(glob)).noneMatch(NameFilter.ALL.withExclude(glob));
-        assertThat(others.split(" ")).noneMatch(NameFilter.ALL.withInclude(glob)).allMatch(NameFilter.ALL.withExclude(glob));
+        assertThat(matching.split(" "))
+                .allMatch(NameFilter.ALL.withInclude(glob))
+                .noneMatch(NameFilter.ALL.withExclude(glob));
+        assertThat(others.split(" "))
+                .noneMatch(NameFilter.ALL.withInclude(glob))
+                .allMatch(NameFilter.ALL.withExclude(glob));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", " ", "/", "./", "!a", "work\\private", "cache\\", "logs/**.gz", "a**b", "{a**b,c}", "[[:digits:]]", "[z-a]"})
+    @ValueSource(
+            strings = {
+                "",
+                " ",
+                "/",
+                "./",
+                "!a",
+                "work\\private",
+                "cache\\",
+                "logs/**.gz",
+                "a**b",
+                "{a**b,c}",
+                "[[:digits:]]",
+                "[z-a]"
+            })
     void aGlobWithoutOneClearMeaningIsRefused(String glob) {
         assertThatThrownBy(() -> NameFilter.ALL.withExclude(glob)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> NameFilter.ALL.withInclude("*.txt", glob)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> NameFilter.ALL.withInclude("*.txt", glob))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     @ParameterizedTest
-    @CsvSource({"*, *.jpg", "**, a/", "*.*, *.jpg", "*.log, important.log", "logs/*, logs/*.gz", "/logs, logs/**/a", "'*.{a,b}', x.a"})
+    @CsvSource({
+        "*, *.jpg",
+        "**, a/",
+        "*.*, *.jpg",
+        "*.log, important.log",
+        "logs/*, logs/*.gz",
+        "/logs, logs/**/a",
+        "'*.{a,b}', x.a"
+    })
     void anIncludeThatCanTakeNothingIsRefused(String exclude, String include) {
         assertThatThrownBy(() -> NameFilter.ALL.withExclude(exclude).withInclude("other", include))
                 .hasMessageContaining("can take no file");
@@ -53,7 +80,17 @@ class NameFilterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"cache/, *.txt, a.txt", "[!k]*, *, keep", "?.txt, *.txt, ab.txt", "/a, a, d/a", "a/, a, a", "*/, *.jpg, a.jpg", "a?*, a*, a", "*/*/, **/a, a", "x/*/a, x/**/a, x/a"})
+    @CsvSource({
+        "cache/, *.txt, a.txt",
+        "[!k]*, *, keep",
+        "?.txt, *.txt, ab.txt",
+        "/a, a, d/a",
+        "a/, a, a",
+        "*/, *.jpg, a.jpg",
+        "a?*, a*, a",
+        "*/*/, **/a, a",
+        "x/*/a, x/**/a, x/a"
+    })
     void anIncludeThatTakesSomethingStays(String exclude, String include, String name) {
         assertThat(NameFilter.ALL.withExclude(exclude).withInclude(include)).accepts(name);
     }
@@ -81,12 +118,14 @@ class NameFilterTest {
         assertThat(finds(FileQuery.ALL.named("[^k]*"), "d/keep")).isFalse();
         assertThat(finds(FileQuery.ALL.named("[[:digit:]]*"), "d/2026")).isTrue();
         assertThat(finds(FileQuery.ALL.named("!a "), "!a ")).isTrue();
-        assertThat(finds(FileQuery.ALL.namedIgnoringCase("[A-C]*.{JPG,png}"), "b.jpg")).isTrue();
+        assertThat(finds(FileQuery.ALL.namedIgnoringCase("[A-C]*.{JPG,png}"), "b.jpg"))
+                .isTrue();
         assertThatThrownBy(() -> FileQuery.ALL.named("")).hasMessageContaining("names no file");
     }
 
     private static boolean finds(FileQuery query, String name) {
         return query.matches(
-                name, new FileInfo("box", name, 0, VersionId.notBefore(1, 1), "", Map.of(), Instant.EPOCH, Optional.empty()));
+                name,
+                new FileInfo("box", name, 0, VersionId.notBefore(1, 1), "", Map.of(), Instant.EPOCH, Optional.empty()));
     }
 }

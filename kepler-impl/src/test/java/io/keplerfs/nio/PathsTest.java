@@ -3,7 +3,6 @@ package io.keplerfs.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Random;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
@@ -16,6 +15,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -138,7 +138,8 @@ class PathsTest {
         Random random = new Random(1);
         for (int round = 0; round < 5000; round++) {
             StringBuilder text = new StringBuilder();
-            random.ints(1 + random.nextInt(6), 0, characters.length()).forEach(at -> text.append(characters.charAt(at)));
+            random.ints(1 + random.nextInt(6), 0, characters.length())
+                    .forEach(at -> text.append(characters.charAt(at)));
             String glob = text.toString();
             assertThat(matches(FILES.system, glob)).as(glob).isEqualTo(matches(FileSystems.getDefault(), glob));
         }

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Parameters;
 /** Copies a file within the cluster: {@code kepler cp}. */
 @Command(
         name = "cp",
-        description = "Copies a file or a folder within the cluster. No byte moves, and the copy takes no room.",
+        description = "Copies a file or a folder within the cluster. The copy of a large file takes no space.",
         footer = {
             "",
             "Examples:",
@@ -64,6 +65,9 @@ public class CpCommand extends ClientCommand {
 
     @Mixin
     private final FolderFlags folder = new FolderFlags();
+
+    @Mixin
+    private final NoClobberFlag noClobber = new NoClobberFlag();
 
     public CpCommand(CommandEnvironment environment) {
         super(environment);
@@ -111,7 +115,7 @@ public class CpCommand extends ClientCommand {
     }
 
     private ExitCode copy(KeplerCluster cluster, Output output) throws IOException {
-        PutOptions options = ifAbsent ? PutOptions.ifAbsent() : PutOptions.defaults();
+        PutOptions options = ifAbsent || noClobber.isGiven() ? PutOptions.ifAbsent() : PutOptions.defaults();
         if (recursive) {
             Folder target = to.folderIn(cluster);
             return folder.run(
@@ -122,7 +126,16 @@ public class CpCommand extends ClientCommand {
         }
         Bucket bucket = cluster.bucket(from.bucket());
         FileInfo source = source(cluster);
-        FileInfo copy = cluster.bucket(to.bucket()).join(target().key(), List.of(Piece.of(source)), options);
+        FileInfo copy;
+        try {
+            copy = cluster.bucket(to.bucket()).join(target().key(), List.of(Piece.of(source)), options);
+        } catch (PreconditionFailedException refused) {
+            if (!noClobber.isGiven() || !cluster.bucket(to.bucket()).exists(target().key())) {
+                throw refused;
+            }
+            NoClobberFlag.printSkipped(output, to.bucket() + "/" + target().key());
+            return ExitCode.OK;
+        }
         output.changes().add("written " + target());
         output.result(() -> PutCommand.receiptOf(copy), () -> JsonShapes.file(copy));
         afterCopy(bucket, source);

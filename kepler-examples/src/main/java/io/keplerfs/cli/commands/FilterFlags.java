@@ -76,8 +76,9 @@ final class FilterFlags {
     /** For aws s3, an include behind an exclude adds files. Here it leaves out all others. */
     void noteOrder(Output output) {
         if (groups.stream().skip(1).anyMatch(group -> group.option().equals(INCLUDE))) {
-            output.note("Warning: unlike in aws s3, --include takes only the files that match, and never an excluded one."
-                    + " If you mean that, write it before --exclude");
+            output.note(
+                    "Warning: unlike in aws s3, --include takes only the files that match, and never an excluded one."
+                            + " If you mean that, write it before --exclude");
         }
     }
 }

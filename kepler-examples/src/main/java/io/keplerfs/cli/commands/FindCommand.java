@@ -1,6 +1,5 @@
 package io.keplerfs.cli.commands;
 
-import picocli.CommandLine.Mixin;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -18,6 +17,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -100,9 +100,7 @@ public final class FindCommand extends ClientCommand {
     }
 
     private FileQuery query() {
-        FileQuery query = FileQuery.ALL
-                .withinDepth(depth)
-                .passing(globs.filter());
+        FileQuery query = FileQuery.ALL.withinDepth(depth).passing(globs.filter());
         query = names.isEmpty() ? query : query.named(names.toArray(String[]::new));
         query = namesInAnyCase.isEmpty() ? query : query.namedIgnoringCase(namesInAnyCase.toArray(String[]::new));
         query = larger.isEmpty() ? query : query.largerThan(Conversions.size("--larger", larger.get()));

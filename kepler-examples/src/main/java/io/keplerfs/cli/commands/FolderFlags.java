@@ -1,6 +1,5 @@
 package io.keplerfs.cli.commands;
 
-import picocli.CommandLine.Mixin;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.Output;
@@ -9,6 +8,7 @@ import io.keplerfs.text.PathText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of all commands that work on a whole folder. */
@@ -75,7 +75,7 @@ final class FolderFlags {
         return ExitCode.OK;
     }
 
-    private FolderOptions options() {
+    FolderOptions options() {
         FolderOptions options = FolderOptions.defaults()
                 .withFilter(globs.filter())
                 .withParallelism(parallel.orElse(FolderOptions.DEFAULT_PARALLELISM));

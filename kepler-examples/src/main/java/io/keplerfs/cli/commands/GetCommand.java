@@ -60,6 +60,8 @@ public final class GetCommand extends ClientCommand {
             description =
                     "Local file or directory, or '-' for standard output. A name that ends with '/' is a directory, "
                             + "which is created if it is missing. Default: the current directory.")
+    private Optional<String> named = Optional.empty();
+
     private String target = "";
 
     @Option(
@@ -83,12 +85,19 @@ public final class GetCommand extends ClientCommand {
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
+    @Mixin
+    private final NoClobberFlag noClobber = new NoClobberFlag();
+
     public GetCommand(CommandEnvironment environment) {
         super(environment);
     }
 
     @Override
     public void check() {
+        target = named.orElse("");
+        if (named.isPresent() && target.isEmpty()) {
+            throw new IllegalArgumentException("'' names no file or directory. The current directory is '.'");
+        }
         folder.check(recursive);
         if (recursive) {
             if (version.isPresent() || target.equals(STANDARD_OUTPUT)) {
@@ -124,7 +133,8 @@ public final class GetCommand extends ClientCommand {
                     output,
                     Verb.DOWNLOAD,
                     directory,
-                    options -> files.download(directory, options.withGets(getOptions())));
+                    options ->
+                            files.download(directory, noClobber.applyTo(options).withGets(getOptions())));
         }
         FileStream file = open(cluster);
         FileInfo info = file.info();
@@ -137,7 +147,13 @@ public final class GetCommand extends ClientCommand {
             if (targetIsDirectory() && !Files.isDirectory(PathText.argument(target))) {
                 createDirectory(PathText.argument(target));
             }
-            new FileStream(info, content).saveTo(targetFile());
+            FileStream watched = new FileStream(info, content);
+            if (!noClobber.isGiven()) {
+                watched.saveTo(targetFile());
+            } else if (!watched.saveIfAbsent(targetFile())) {
+                NoClobberFlag.printSkipped(output, targetFile().toString());
+                return ExitCode.OK;
+            }
         }
         output.result(
                 () -> source + "  " + Amounts.bytes(info.sizeBytes()) + "  -> " + targetFile(),

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /** Refuses globs that would match other files than their writer means. An exclude that matches nothing lets a command delete all. */
 final class GlobArguments {
     /** The parts of a glob in which a comma has a clear meaning: an escape, brackets and braces. */
-    private static final Pattern ENCLOSED = Pattern.compile("(?s)\\\\.|\\[[!^]?\\]?(\\[:\\w+:\\]|[^\\]])*\\]|\\{[^}]*\\}");
+    private static final Pattern ENCLOSED =
+            Pattern.compile("(?s)\\\\.|\\[[!^]?\\]?(\\[:\\w+:\\]|[^\\]])*\\]|\\{[^}]*\\}");
 
     /** cmd.exe keeps single quotes, and an exec line or a text editor passes on the others. */
     private static final Pattern QUOTED = Pattern.compile("(?s)['\"\u2018\u201c].*['\"\u2019\u201d]");
@@ -64,7 +65,8 @@ final class GlobArguments {
                 if (!start.matches("[./]*") && glob.startsWith(start) && glob.length() > start.length()) {
                     String literal = glob.startsWith("/") ? "." + glob : "/" + glob.replaceFirst("^\\./", "");
                     throw new IllegalArgumentException(option + " '" + given + "' begins with " + start
-                            + ", but a glob applies inside that folder. Write '" + not + "/" + glob.substring(start.length())
+                            + ", but a glob applies inside that folder. Write '" + not + "/"
+                            + glob.substring(start.length())
                             + "'. If the folder has this whole path inside it, write '" + not + literal + "'");
                 }
             }

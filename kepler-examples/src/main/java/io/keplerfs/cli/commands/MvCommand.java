@@ -11,6 +11,7 @@ import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.FolderReport;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** Renames a file: {@code kepler mv}. */
 @Command(
@@ -26,6 +27,9 @@ import picocli.CommandLine.Command;
             "  kepler mv -r reports/drafts/ reports/2026/"
         })
 public final class MvCommand extends CpCommand {
+    @Mixin
+    private final ConfirmationFlag confirmation = new ConfirmationFlag();
+
     public MvCommand(CommandEnvironment environment) {
         super(environment);
     }
@@ -45,7 +49,8 @@ public final class MvCommand extends CpCommand {
 
     @Override
     FolderReport transfer(Folder source, Folder target, FolderOptions options) throws IOException {
-        return source.moveTo(target, options);
+        return source.moveTo(
+                target, confirmation.applyTo(options, environment(), source.toString(), target.toString()));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -113,6 +114,9 @@ public final class PutCommand extends ClientCommand {
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
+    @Mixin
+    private final NoClobberFlag noClobber = new NoClobberFlag();
+
     @Option(
             names = "--follow-links",
             description = "With -r, store what links point to. Without this, they are skipped.")
@@ -197,7 +201,16 @@ public final class PutCommand extends ClientCommand {
         String task = uploads.size() == 1 ? "put " + uploads.get(0).key() : "put " + uploads.size() + " files";
         try (Progress progress = output.progress(task, totalBytes(uploads))) {
             for (Upload upload : uploads) {
-                FileInfo stored = put(bucket, upload, progress);
+                FileInfo stored;
+                try {
+                    stored = put(bucket, upload, progress);
+                } catch (PreconditionFailedException refused) {
+                    if (!noClobber.isGiven() || !bucket.exists(upload.key())) {
+                        throw refused;
+                    }
+                    NoClobberFlag.printSkipped(output, bucket.name() + "/" + upload.key());
+                    continue;
+                }
                 output.changes().add("stored " + stored.bucket() + "/" + stored.key());
                 output.result(() -> receiptOf(stored), () -> JsonShapes.file(stored));
             }
@@ -273,7 +286,7 @@ public final class PutCommand extends ClientCommand {
     }
 
     private PutOptions putOptions() {
-        PutOptions options = (ifAbsent ? PutOptions.ifAbsent() : PutOptions.defaults())
+        PutOptions options = (ifAbsent || noClobber.isGiven() ? PutOptions.ifAbsent() : PutOptions.defaults())
                 .withDurability(durability)
                 .withMetadata(metadata);
         options = contentType.map(options::withContentType).orElse(options);

@@ -4,9 +4,11 @@ import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.folder.FolderException;
+import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.FolderReport;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.text.TimeText;
@@ -60,6 +62,12 @@ public final class RestoreCommand extends ClientCommand {
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
+    @Mixin
+    private final MaxDeleteFlag maxDelete = new MaxDeleteFlag();
+
+    @Mixin
+    private final NoClobberFlag noClobber = new NoClobberFlag();
+
     private Instant begunAt = Instant.EPOCH;
     private Instant time = Instant.EPOCH;
 
@@ -72,6 +80,7 @@ public final class RestoreCommand extends ClientCommand {
         begunAt = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         time = Words.named("--to", () -> TimeText.restorePoint(to, begunAt));
         folder.check(true);
+        maxDelete.check();
         folder.checkGlobsIn(path);
         if (into.isPresent() && !into.get().key().isEmpty()) {
             throw new IllegalArgumentException("--into takes a bucket, because the files keep their keys. Write --into "
@@ -91,7 +100,10 @@ public final class RestoreCommand extends ClientCommand {
         long[] changed = new long[1];
         try {
             return folder.run(output, Verb.RESTORE, target.bucket() + "/" + target.key(), options -> {
-                FolderReport report = past.restoreInto(target.bucket(), deleteNewer ? options.withDelete() : options);
+                FolderOptions guarded = noClobber.applyTo(maxDelete.applyTo(options));
+                FolderReport report = past.restoreInto(
+                        target.bucket(),
+                        deleteNewer ? FolderOutput.warningOfUnmatchedGlobs(guarded.withDelete(), output) : guarded);
                 changed[0] = report.transferred() + report.deleted();
                 return report;
             });

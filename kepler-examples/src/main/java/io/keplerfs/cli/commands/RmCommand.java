@@ -5,12 +5,15 @@ import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.folder.FolderReport;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -76,6 +79,11 @@ public final class RmCommand extends ClientCommand {
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
+    @Mixin
+    private final MaxDeleteFlag maxDelete = new MaxDeleteFlag();
+
+    private long deletedFiles;
+
     @Option(
             names = "--versions",
             description = "With -r, also remove older versions, markers, conflicts and unfinished uploads for good.")
@@ -93,6 +101,10 @@ public final class RmCommand extends ClientCommand {
         }
         files.forEach(folder::checkGlobsIn);
         deleteOptions();
+        maxDelete.check();
+        if (maxDelete.limit().isPresent() && !recursive) {
+            throw new IllegalArgumentException("--max-delete is for folders. Add -r");
+        }
         if (recursive && namesOneVersion()) {
             throw new IllegalArgumentException(
                     "--version, --if-match and --retry-of are for one file, and do not go with -r");
@@ -112,6 +124,9 @@ public final class RmCommand extends ClientCommand {
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        if (files.size() > 1 && maxDelete.limit().isPresent()) {
+            checkLimitOfAll(maxDelete.limit().get(), cluster);
+        }
         for (FilePath file : files) {
             if (recursive) {
                 deleteAll(file, cluster, output);
@@ -149,8 +164,7 @@ public final class RmCommand extends ClientCommand {
     /** As on a disk, a name that is no folder may be a file. */
     private void deleteAll(FilePath name, KeplerCluster cluster, Output output) throws IOException {
         Folder below = name.folderIn(cluster);
-        boolean isFile =
-                !name.isFolder() && !name.hasFilesIn(cluster) && below.bucket().exists(name.key());
+        boolean isFile = isFile(name, cluster);
         if (!isFile && looksLikePattern(name) && !name.hasFilesIn(cluster)) {
             hintAtPattern(name, output);
         }
@@ -158,12 +172,45 @@ public final class RmCommand extends ClientCommand {
             throw new IllegalArgumentException(name + " is a file, not a folder. Remove its versions with --version");
         }
         folder.run(output, Verb.DELETE, isFile ? name : below, common -> {
-            FolderOptions options = common.withDeletes(deleteOptions());
-            if (isFile) {
-                return Folder.of(below.bucket()).delete(List.of(name.key()), options);
-            }
-            return versions ? below.purge(options) : below.delete(options);
+            FolderOptions options = maxDelete
+                    .limit()
+                    .map(limit -> common.withMaxDelete(Math.max(0, limit - deletedFiles)))
+                    .orElse(common);
+            FolderReport report = delete(name, isFile, below, FolderOutput.warningOfUnmatchedGlobs(options, output));
+            deletedFiles += report.deleted();
+            return report;
         });
+    }
+
+    private static boolean isFile(FilePath name, KeplerCluster cluster) throws IOException {
+        return !name.isFolder()
+                && !name.hasFilesIn(cluster)
+                && cluster.bucket(name.bucket()).exists(name.key());
+    }
+
+    private FolderReport delete(FilePath name, boolean isFile, Folder below, FolderOptions common) throws IOException {
+        FolderOptions options = common.withDeletes(deleteOptions());
+        if (isFile) {
+            return Folder.of(below.bucket()).delete(List.of(name.key()), options);
+        }
+        return versions ? below.purge(options) : below.delete(options);
+    }
+
+    /** The limit holds for the whole command, so all folders are counted before the first is deleted. */
+    private void checkLimitOfAll(long limit, KeplerCluster cluster) throws IOException {
+        long count = 0;
+        for (FilePath name : files) {
+            count += delete(
+                            name,
+                            isFile(name, cluster),
+                            name.folderIn(cluster),
+                            folder.options().withDryRun())
+                    .deleted();
+        }
+        if (count > limit) {
+            throw new PreconditionFailedException("this would delete " + count + " files, and the limit is " + limit
+                    + ". Check the list of a dry run without the limit, and raise it if the list is right");
+        }
     }
 
     /** To remove nothing, or only the marker, must not pass for the removal of a folder. */

@@ -5,6 +5,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.folder.Folder;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "sync",
         description = {
-            "Sends the files of a directory or folder that are missing in the target, or that have other bytes there.",
+            "Sends the files of a directory or folder that are missing in the target, or that differ there.",
             "A folder of the cluster begins with kepler:// or s3://."
         },
         footer = {
@@ -64,6 +65,15 @@ public final class SyncCommand extends ClientCommand {
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
+    @Mixin
+    private final MaxDeleteFlag maxDelete = new MaxDeleteFlag();
+
+    @Mixin
+    private final NoClobberFlag noClobber = new NoClobberFlag();
+
+    @Mixin
+    private final ConfirmationFlag confirmation = new ConfirmationFlag();
+
     public SyncCommand(CommandEnvironment environment) {
         super(environment);
     }
@@ -74,7 +84,12 @@ public final class SyncCommand extends ClientCommand {
             throw new IllegalArgumentException("'" + from + "' and '" + to
                     + "' are both local. Write the folder of the cluster as kepler://BUCKET/PREFIX/");
         }
+        if (delete && !folder.hasIncludes() && (from.equals("/") || to.equals("/"))) {
+            throw new IllegalArgumentException(
+                    "'/' is what an unset variable leaves of \"$DIR/\". To sync the whole machine with --delete, write '/.'");
+        }
         folder.check(true);
+        maxDelete.check();
         if (isStored(from)) {
             folder.checkGlobsIn(stored(from));
         } else {
@@ -121,7 +136,8 @@ public final class SyncCommand extends ClientCommand {
 
     private FolderOptions refined(FolderOptions common) {
         FolderOptions options = common.withPuts(PutOptions.defaults().withDurability(durability));
-        options = delete ? options.withDelete() : options;
+        options = delete ? FolderOutput.warningOfUnmatchedGlobs(options.withDelete(), output()) : options;
+        options = confirmation.applyTo(noClobber.applyTo(maxDelete.applyTo(options)), environment(), from, to);
         options = trustTimes ? options.withTimesTrusted() : options;
         return followLinks ? options.withLinksFollowed() : options;
     }

@@ -51,6 +51,12 @@ public final class FolderOutput {
         this.dryRun = dryRun;
     }
 
+    /** For a call that deletes, where a mistyped exclude protects nothing. The warning is also printed with --quiet. */
+    public static FolderOptions warningOfUnmatchedGlobs(FolderOptions options, Output output) {
+        return options.withUnmatchedGlobs(
+                glob -> output.warning("Warning: the pattern '" + Visible.name(glob) + "' matches no file"));
+    }
+
     /** Runs the call. The summary is also printed if it ends with a {@link FolderException}. */
     public void show(FolderOptions options, Call call) throws IOException {
         FolderOptions heard = options.withResults(this::print);

@@ -313,6 +313,74 @@ class FolderCommandsTest {
                 .containsExactly("text/html", FileInfo.DEFAULT_CONTENT_TYPE, "application/json");
     }
 
+    @Test
+    void aFilterForAnotherToolOrShellIsRefused() throws IOException {
+        write("a.jpg");
+        store("b");
+        String[] sync = {"sync", "--delete", local(""), "s3://" + box};
+
+        assertThat(fails(2, with(sync, "--exclude", "*", "--include", "*.jpg"))).contains("can take no file");
+        assertThat(fails(2, with(sync, "--include", "*/", "--include", "*.jpg", "--exclude", "*")))
+                .contains("can take no file");
+        assertThat(fails(2, with(sync, "--exclude", "'b'"))).contains("quotes");
+        assertThat(fails(2, with(sync, "--exclude", "${KEEP}"))).contains("variable");
+        assertThat(fails(2, with(sync, "--include", ""))).contains("names no file");
+        assertThat(fails(2, "get", "-r", box + "/none", "")).contains("names no file or directory");
+        assertThat(fails(2, "sync", "--delete", "--dry-run", "s3://no-bucket", "/"))
+                .contains("unset variable");
+
+        assertThat(keys()).containsExactly("b");
+    }
+
+    @Test
+    void theLimitOfDeletesHoldsForTheWholeCommand() throws IOException {
+        store("d/a", "d/b", "e/a");
+
+        assertThat(fails(4, "rm", "-r", box + "/d", box + "/e", "--max-delete", "2"))
+                .contains("3 files");
+        assertThat(fails(4, "sync", "--delete", local(""), "s3://" + box, "--max-delete", "2"))
+                .contains("3 files");
+        assertThat(keys()).hasSize(3);
+        succeeds("rm", "-r", box + "/d", box + "/e", "--max-delete", "3");
+        assertThat(keys()).isEmpty();
+    }
+
+    @Test
+    void noClobberSkipsSingleFilesAndSucceeds() throws IOException {
+        write("in/a");
+        store("a", "b");
+
+        assertThat(succeeds("put", local("in/a"), box, "--no-clobber")).contains("skipped");
+        assertThat(succeeds("get", box + "/a", local("in/a"), "--no-clobber")).contains("skipped");
+        assertThat(succeeds("mv", box + "/b", box + "/a", "--no-clobber")).contains("skipped");
+
+        assertThat(keys()).containsExactly("a", "b");
+        assertThat(bucket.get("a")).isEqualTo("a".getBytes(UTF_8));
+        assertThat(work.resolve("in/a")).hasContent("in/a");
+    }
+
+    @Test
+    void onlyAPersonIsAskedBeforeALoss() throws IOException {
+        store("d/a", "e/a");
+        String[] sync = {"sync", "--delete", local(""), "s3://" + box};
+
+        terminal.watched().withInput("\n");
+        assertThat(fails(4, sync)).contains("Delete 2 files");
+        assertThat(fails(4, "mv", "-r", box + "/d", box + "/e")).contains("Replace 1 file");
+        assertThat(keys()).hasSize(2);
+        terminal.withInput("y\n");
+        succeeds("mv", "-r", box + "/d", box + "/e");
+        assertThat(keys()).containsExactly("e/a");
+
+        Terminal.Result script = new Terminal().calling(node).run(with(sync, "--exclude", "*.tpm"));
+        assertThat(script.err()).contains("'*.tpm' matches no file").doesNotContain("[y/N]");
+        assertThat(keys()).isEmpty();
+    }
+
+    private static String[] with(String[] command, String... more) {
+        return Stream.concat(Stream.of(command), Stream.of(more)).toArray(String[]::new);
+    }
+
     static LongStream seeds() {
         Long one = Long.getLong("seed");
         return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("seeds", 5));

@@ -29,9 +29,49 @@ class GitPatternsTest {
 
     /** Leaves out what a filter reads beyond git: braces, a leading # or ./, and characters of several bytes. */
     private static final List<String> GLOB_PIECES = List.of(
-            "a", "a", "b", "b", "A", "1", "x.", "*", "*", "*", "**", "?", "/", "/", "/", "**/", "/**", " ", "-", "!", "^",
-            "[", "]", "\\", "\\*", "\\ ", "\\!", "[ab]", "[^a]", "[!a]", "[a-b]", "[]a]", "[!]]", "[a-]", "[--1]",
-            "[1-a-b]", "[\\]]", "[a&&b]", "[[:digit:]]", "[^[:alpha:]]", "[[:upper:]-]", "[[:punct:][:space:]]", "[[:a]");
+            "a",
+            "a",
+            "b",
+            "b",
+            "A",
+            "1",
+            "x.",
+            "*",
+            "*",
+            "*",
+            "**",
+            "?",
+            "/",
+            "/",
+            "/",
+            "**/",
+            "/**",
+            " ",
+            "-",
+            "!",
+            "^",
+            "[",
+            "]",
+            "\\",
+            "\\*",
+            "\\ ",
+            "\\!",
+            "[ab]",
+            "[^a]",
+            "[!a]",
+            "[a-b]",
+            "[]a]",
+            "[!]]",
+            "[a-]",
+            "[--1]",
+            "[1-a-b]",
+            "[\\]]",
+            "[a&&b]",
+            "[[:digit:]]",
+            "[^[:alpha:]]",
+            "[[:upper:]-]",
+            "[[:punct:][:space:]]",
+            "[[:a]");
 
     private static final List<String> NAME_PIECES =
             List.of("a", "a", "a", "a", "b", "b", "b", "A", "1", "x.", " ", "-", "!", "^", "]", "[", "*", "\\", "&");
@@ -57,8 +97,9 @@ class GitPatternsTest {
             }
         }
         git("", "init", "--quiet", "--template=");
-        Set<String> ignored = Set.of(git(String.join("\0", globsByPath.keySet()), "check-ignore", "--no-index", "-z", "--stdin")
-                .split("\0"));
+        Set<String> ignored =
+                Set.of(git(String.join("\0", globsByPath.keySet()), "check-ignore", "--no-index", "-z", "--stdin")
+                        .split("\0"));
 
         List<String> wrong = new ArrayList<>();
         globsByPath.forEach((path, globs) -> {
