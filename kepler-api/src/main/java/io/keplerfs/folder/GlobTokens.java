@@ -129,9 +129,17 @@ final class GlobTokens {
             case '{', ',', '}', ' ' -> literal(Kind.MARK, next);
             default -> {
                 int character = unescaped(next);
+                if (next == '\\' && character == '/' && isWhereSlashHasMeaning()) {
+                    throw invalid(given, "write the slash without a backslash");
+                }
                 yield literal(character == '/' ? Kind.SLASH : Kind.CHARACTER, character);
             }
         };
+    }
+
+    /** After two stars and at the end, git reads an escaped slash differently from a plain one. */
+    private boolean isWhereSlashHasMeaning() {
+        return glob.startsWith("**\\/", index - 4) || glob.substring(index).isBlank();
     }
 
     private Token stars() {

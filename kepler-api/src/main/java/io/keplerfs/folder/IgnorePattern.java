@@ -47,7 +47,10 @@ final class IgnorePattern {
         int dot = path.size() > 1 && path.get(0).sample().equals(".") ? 1 : 0;
         List<Token> tokens =
                 path.size() > dot && path.get(dot).is(Kind.SLASH) ? path.subList(dot + 1, path.size()) : path;
-        if (tokens.isEmpty()) {
+        boolean isOnlyDotSlash = path.size() == 1
+                && alternative.size() == 2
+                && path.get(0).sample().equals(".");
+        if (tokens.isEmpty() || isOnlyDotSlash) {
             throw new IllegalArgumentException(
                     "the glob '" + Excerpt.of(text) + "' names no file. For all files, write *");
         }
