@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
 /** Copies the files of a site into a bucket. It never deletes, and passes over the files that are there. */
@@ -43,10 +44,12 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
         BucketSettings settings =
                 other.map(from -> original.withNote(RESTORED_FROM, from)).orElse(original);
         addSettings(settings, Maps.filterKeys(settings.notes(), note -> !note.equals(LIFECYCLE_RULES)));
+        BiFunction<String, Site.Listed, FileWalk.Job> jobs =
+                (key, listed) -> () -> Optional.of(restore(key, listed, claim.isPresent()));
         if (options.time().isPresent()) {
-            eachCopyAt(options.time().get());
+            eachCopyAt(options.time().get(), jobs);
         } else {
-            walk.eachCopy(site, this::job);
+            walk.eachCopy(site, jobs);
         }
         MirrorCopy.Report report = walk.report();
         addSettings(settings, settings.notes());
@@ -130,7 +133,7 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
     }
 
     /** Takes of each key the newest version that had arrived by then. */
-    private void eachCopyAt(Instant time) throws IOException {
+    private void eachCopyAt(Instant time, BiFunction<String, Site.Listed, FileWalk.Job> jobs) throws IOException {
         String chosenKey = "";
         String lastKey = "";
         Optional<String> next = Optional.empty();
@@ -145,7 +148,7 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
                 if (!version.key().equals(chosenKey) && !version.arrivedAt().isAfter(time)) {
                     chosenKey = version.key();
                     if (!version.marker()) {
-                        walk.submit(version, this::job);
+                        walk.submit(version, jobs);
                     }
                 }
             }
@@ -162,11 +165,7 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
         }
     }
 
-    private FileWalk.Job job(String key, Site.Listed listed) {
-        return () -> Optional.of(restore(key, listed));
-    }
-
-    private MirrorCopy.Finding restore(String key, Site.Listed listed) throws IOException {
+    private MirrorCopy.Finding restore(String key, Site.Listed listed, boolean hasClaim) throws IOException {
         Bucket bucket = cluster.bucket(name);
         Optional<Site.Entry> found = site.stat(listed.key(), listed.version());
         if (found.isEmpty()) {
@@ -175,7 +174,10 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
         }
         Site.Entry copy = found.get();
         Optional<FileSnapshot> file = StoredContent.find(bucket, key);
-        if (file.isPresent()) {
+        boolean isForeign = hasClaim && copy.origin().isEmpty();
+        if (isForeign && file.isPresent()) {
+            return foreign(key, "so the bucket keeps its file");
+        } else if (file.isPresent()) {
             FileInfo info = file.get().info();
             boolean mayReplace =
                     options.overwrites() || KeyCopy.isOfVersion(copy, info) || CopyCheck.isOlder(info, copy, listed);
@@ -204,6 +206,17 @@ record MirrorRestore(KeplerCluster cluster, String name, Site site, FileWalk wal
                     bytes,
                     file.map(seen -> seen.info().etag()));
         }
-        return new MirrorCopy.Finding(key, MirrorCopy.Outcome.RESTORED, copy.sizeBytes(), "");
+        return isForeign
+                ? foreign(key, "and was restored unchecked")
+                : new MirrorCopy.Finding(key, MirrorCopy.Outcome.RESTORED, copy.sizeBytes(), "");
+    }
+
+    private static MirrorCopy.Finding foreign(String key, String consequence) {
+        return new MirrorCopy.Finding(
+                key,
+                MirrorCopy.Outcome.DIFFERENT,
+                0,
+                "the object at the target is foreign or has lost its metadata. It has no checksum of a mirror, "
+                        + consequence);
     }
 }

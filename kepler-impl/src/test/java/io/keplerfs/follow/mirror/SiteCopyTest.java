@@ -251,6 +251,21 @@ class SiteCopyTest {
     }
 
     @Test
+    void anObjectThatNoMirrorWroteReplacesNoFileAndFailsTheRestore() throws IOException {
+        two.mirror("a");
+        put(two.copies, "a", "junk");
+        put(two.copies, "b", "junk");
+
+        MirrorCopy.Report report =
+                two.restore(two.source.name(), RestoreOptions.defaults().withOverwrite(true));
+
+        assertThat(text(two.source, "a")).isEqualTo("a");
+        assertThat(text(two.source, "b")).isEqualTo("junk");
+        assertThat(two.keys(Outcome.DIFFERENT)).containsExactly("a", "b");
+        assertThat(report.isClean()).isFalse();
+    }
+
+    @Test
     void aRestoreReplacesAFileWhoseBytesAreLost() throws IOException {
         two.mirror("a", "b");
         for (KeplerException loss :
