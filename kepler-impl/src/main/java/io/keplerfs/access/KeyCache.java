@@ -99,6 +99,17 @@ public final class KeyCache {
         });
     }
 
+    /** Reads the keys, so that a user whom {@link #users} lacks afterwards does not exist. Fails with {@link UnavailableException}. */
+    public CompletableFuture<Void> catchUp() {
+        if (!waiting.tryAcquire()) {
+            return cannotCheck("too many other requests wait for that");
+        }
+        return refresh().thenCompose(answered -> {
+            waiting.release();
+            return answered ? CompletableFuture.completedFuture(null) : cannotCheck("too few nodes answer");
+        });
+    }
+
     private static <T> CompletableFuture<T> cannotCheck(String why) {
         return CompletableFuture.failedFuture(new UnavailableException(
                 "this node cannot check the key now, because " + why + ". Nothing was changed, so try again"));

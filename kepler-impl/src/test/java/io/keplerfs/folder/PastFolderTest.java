@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.ExpiredHistory;
@@ -232,6 +233,16 @@ class PastFolderTest extends FolderCase {
 
         assertThat(keys()).containsExactly("logs/changed", "logs/lately", "logs/same", "other");
         assertThat(bucket.get("logs/lately")).asString(UTF_8).isEqualTo("logs/lately");
+    }
+
+    @Test
+    void theNoteOfTheHorizonsKeepsItsFormat() {
+        ExpiredHistory expired =
+                new ExpiredHistory(Map.of("", Instant.ofEpochMilli(5), "a b/", Instant.ofEpochMilli(7)), true, false);
+        BucketSettings stored = BucketSettings.DEFAULTS.withNote("kepler.expired", "1 1 0 5: 7:a+b%2F");
+
+        assertThat(expired.addTo(BucketSettings.DEFAULTS)).isEqualTo(stored);
+        assertThat(ExpiredHistory.of(stored)).isEqualTo(expired);
     }
 
     @Test

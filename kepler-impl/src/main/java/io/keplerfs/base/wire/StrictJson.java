@@ -16,13 +16,13 @@ import java.util.Set;
  */
 public final class StrictJson {
     /** A policy has seven levels, and an answer of the gateway hardly more. */
-    private static final int MAX_DEPTH = 32;
+    static final int MAX_DEPTH = 32;
 
     /** Enough to choose 10,000 parts. A parsed value takes a hundred bytes of memory, however short its text is. */
-    private static final int MAX_VALUES = 32_000;
+    static final int MAX_VALUES = 32_000;
 
     /** The time to convert a number grows faster than its length. */
-    private static final int MAX_NUMBER_LENGTH = 100;
+    static final int MAX_NUMBER_LENGTH = 100;
 
     private static final List<String> WORDS = List.of("true", "false", "null");
     private static final char BYTE_ORDER_MARK = '\uFEFF';

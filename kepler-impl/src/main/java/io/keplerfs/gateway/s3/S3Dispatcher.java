@@ -3,6 +3,7 @@ package io.keplerfs.gateway.s3;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.admin.AccessKey;
 import io.keplerfs.base.wire.ReservedNotes;
 import io.keplerfs.gateway.s3.browser.Cors;
 import io.keplerfs.gateway.s3.browser.CorsRules;
@@ -16,6 +17,7 @@ import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.signature.Requester;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Takes one request through the checks, in the order in which S3 reports errors, and then to its handler. Runs on the event loop.
@@ -48,8 +50,26 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
         Operation operation = exchange.route(request);
         Inputs.check(operation, request);
         exchange.then(authenticate(request, operation), requester -> {
-            exchange.attribute(request, requester);
+            requester
+                    .key()
+                    .ifPresent(key -> exchange.beforeDenial(deny -> retryWithNewRights(request, operation, key, deny)));
             authorize(request, operation, requester);
+        });
+    }
+
+    /** The rights that a node knows may be some seconds old, so they prove no refusal. */
+    private void retryWithNewRights(S3Request request, Operation operation, AccessKey seen, Runnable deny) {
+        Supplier<Boolean> hasOtherRights = () -> context.keys
+                .find(seen.id())
+                .filter(now -> !now.key().rights().equals(seen.rights()))
+                .isPresent();
+        CompletableFuture<Boolean> hasChanged = context.keys.decide(seen.id(), hasOtherRights, Boolean::booleanValue);
+        exchange.then(hasChanged.exceptionally(unread -> false), changed -> {
+            if (changed) {
+                exchange.then(authenticate(request, operation), requester -> authorize(request, operation, requester));
+            } else {
+                deny.run();
+            }
         });
     }
 
@@ -60,6 +80,7 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
     }
 
     private void authorize(S3Request request, Operation operation, Requester requester) {
+        exchange.attribute(request, requester);
         if (operation == Operation.LIST_BUCKETS || operation == Operation.CREATE_BUCKET) {
             Permissions.checkWithoutBucket(request, operation, requester);
             admitUnlessSystem(new Call(context, exchange, request, operation, requester, null));
@@ -98,6 +119,6 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
 
     private void admit(Call call) {
         S3Request.checkKey(call.request().key());
-        exchange.admit(call.operation().body(), () -> Handlers.serve(call));
+        call.withGrantees(new byte[0], () -> exchange.admit(call.operation().body(), () -> Handlers.serve(call)));
     }
 }

@@ -284,7 +284,7 @@ public class BucketPolicyTest {
                 .has("IsPublic", "true");
         ANN.get(ANN.newBucket("x-amz-acl", "authenticated-read") + "?policyStatus")
                 .send()
-                .isError(S3Error.NO_SUCH_BUCKET_POLICY);
+                .has("IsPublic", "true");
     }
 
     @Test

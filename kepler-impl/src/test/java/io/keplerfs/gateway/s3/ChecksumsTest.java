@@ -4,7 +4,6 @@ import static io.keplerfs.gateway.s3.S3Cluster.ANN;
 import static io.keplerfs.gateway.s3.S3Cluster.ANONYMOUS;
 import static io.keplerfs.gateway.s3.protocol.S3Error.BAD_DIGEST;
 import static io.keplerfs.gateway.s3.protocol.S3Error.INVALID_PART;
-import static io.keplerfs.gateway.s3.protocol.S3Error.INVALID_PART_ORDER;
 import static io.keplerfs.gateway.s3.protocol.S3Error.INVALID_REQUEST;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
@@ -114,7 +113,7 @@ class ChecksumsTest {
                     .send()
                     .isError(INVALID_REQUEST);
             completion(upload, 1, RIGHT)
-                    .header("x-amz-checksum-type", "COMPOSITE")
+                    .headers("x-amz-checksum-type", "COMPOSITE", "x-amz-checksum-crc32", CRC32)
                     .send()
                     .isError(BAD_DIGEST);
             completion(upload, 1, RIGHT)
@@ -129,12 +128,10 @@ class ChecksumsTest {
     }
 
     @Test
-    void aCompositeChecksumNeedsEveryPartAndACopyCanReplaceIt() {
+    void aCopyCanReplaceACompositeChecksum() {
         TestUpload upload = new TestUpload(object, "x-amz-checksum-algorithm", "CRC32")
                 .put(1, DIGITS)
                 .put(2, DIGITS);
-        completion(upload, 1, "").send().isError(INVALID_REQUEST);
-        completion(upload, 2, RIGHT).send().isError(INVALID_PART_ORDER);
         String composite = completion(upload, 1, RIGHT).send().text("ChecksumCRC32");
 
         ANN.get(object + "?attributes")

@@ -191,14 +191,14 @@ class RequestLimitsTest {
     }
 
     @Test
-    void aNewPolicyIsStrictJsonAndAStoredOneStillCounts() throws IOException {
+    void aPolicyMayHaveALineBreakInATextButNoSingleQuotes() {
         String bucket = ANN.newBucket();
         String policy = ("{'Statement':{'Sid':'two\nlines'," + allow("s3:ListBucket", "") + "}}")
                 .replace('\'', '"')
                 .replace("BUCKET", bucket);
 
-        ANN.put(bucket + "?policy").body(policy).send().isError(S3Error.MALFORMED_POLICY);
-        cluster().changeBucket(bucket, settings -> settings.withNote("s3.policy", policy));
+        ANN.put(bucket + "?policy").body(policy.replace('"', '\'')).send().isError(S3Error.MALFORMED_POLICY);
+        ANN.put(bucket + "?policy").body(policy).send().hasStatus(204);
         ANONYMOUS.get(bucket).send().isOk();
     }
 

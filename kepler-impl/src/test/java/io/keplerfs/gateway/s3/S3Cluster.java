@@ -68,10 +68,7 @@ public final class S3Cluster {
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
-        S3Client client = new S3Client(NODES.get(0).s3Uri().orElseThrow(), id + "-key", secret);
-        // A request with the new key makes the node catch up. A grant that names its user does not.
-        assertThat(client.get("").send().text()).doesNotContain("InvalidAccessKeyId");
-        return client;
+        return new S3Client(NODES.get(0).s3Uri().orElseThrow(), id + "-key", secret);
     }
 
     private static List<KeplerNode> start() {

@@ -44,7 +44,10 @@ public record FormUpload(Call posted, FormReader reader, PostForm form) {
     private void authenticate() {
         String key = form.required("key");
         S3Request.checkKey(key);
-        posted.then(posted.context().authentication.check(form), signer -> store(posted.as(asPut(key), signer)));
+        posted.then(posted.context().authentication.check(form), signer -> {
+            Call put = posted.as(asPut(key), signer);
+            put.withGrantees(new byte[0], () -> store(put));
+        });
     }
 
     private S3Request asPut(String key) {

@@ -64,11 +64,10 @@ public final class AccessSettings {
     }
 
     public static void policyStatus(Call call) {
-        Policy policy = BucketAccess.of(call.bucketInfo()).policy();
-        if (policy.isEmpty()) {
-            throw S3Error.NO_SUCH_BUCKET_POLICY.because("the bucket has no policy");
-        }
-        call.answer(Xml.of("PolicyStatus").with("IsPublic", policy.isPublic()));
+        BucketAccess access = BucketAccess.of(call.bucketInfo());
+        Policy policy = access.policy();
+        call.answer(Xml.of("PolicyStatus")
+                .with("IsPublic", policy.isEmpty() ? access.acl().isPublic() : policy.isPublic()));
     }
 
     public static void putPublicAccessBlock(Call call) {

@@ -11,6 +11,7 @@ import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.values.VersionId;
+import java.util.stream.Stream;
 
 /** Reads and sets whether a bucket keeps versions, and names versions as S3 does. */
 public final class BucketVersioning {
@@ -35,9 +36,9 @@ public final class BucketVersioning {
 
     public static void put(Call call) {
         call.body().xml(ROOT, document -> {
-            if (document.child("MfaDelete")
-                    .filter(mfa -> Elements.choice(mfa, "Enabled", "Disabled"))
-                    .isPresent()) {
+            if (Stream.of("MfaDelete", "MFADelete")
+                    .flatMap(name -> document.child(name).stream())
+                    .anyMatch(mfa -> !mfa.text().isBlank() && Elements.choice(mfa, "Enabled", "Disabled"))) {
                 throw S3Error.NOT_IMPLEMENTED.because("KeplerFS does not implement MFA delete");
             }
             Versioning wanted = switch (document.required("Status").text()) {

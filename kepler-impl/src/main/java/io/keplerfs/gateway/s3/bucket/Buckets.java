@@ -1,11 +1,9 @@
 package io.keplerfs.gateway.s3.bucket;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.ShownBuckets;
 import io.keplerfs.admin.Rights;
@@ -30,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Creates, describes, lists and deletes buckets. */
 public final class Buckets {
@@ -54,34 +51,27 @@ public final class Buckets {
         BucketSettings asked = AccessNotes.ofNewBucket(
                 withLock(request), request, call.requester(), call.context().users());
         call.body().bytes(document -> {
-            BucketSettings wanted = document.length == 0
-                    ? asked
-                    : configured(asked, XmlSchema.parse(document, "CreateBucketConfiguration"));
-            call.then(
-                    mayRepeat(wanted, call) ? completedFuture(false) : exists(call),
-                    existed -> create(call, wanted, existed));
+            create(call, document.length == 0 ? asked : configured(asked, configuration(document)));
         });
     }
 
-    /** Only in this region of AWS does it succeed to create one's own bucket again. */
-    private static boolean mayRepeat(BucketSettings settings, Call call) {
-        return regionOf(settings, call).equals(FIRST_REGION);
+    /** Some clients give the root another name. */
+    private static Xml configuration(byte[] document) {
+        return XmlSchema.checked(
+                Xml.of("CreateBucketConfiguration", Xml.parse(document).children()));
     }
 
-    private static CompletableFuture<Boolean> exists(Call call) {
-        return call.cluster()
-                .bucketInfoAsync(call.request().bucket())
-                .thenApply(bucket -> true)
-                .exceptionallyCompose(Failures.on(NotFoundException.class, missing -> completedFuture(false)));
-    }
-
-    /** The store answers with the bucket that has the name, whoever has made it. */
-    private static void create(Call call, BucketSettings wanted, boolean existed) {
+    /**
+     * The store answers with the bucket that has the name, whoever has made it. Creating one's own bucket again succeeds if it is
+     * protected as the request asks.
+     */
+    private static void create(Call call, BucketSettings wanted) {
         call.then(store(call, wanted), bucket -> {
             if (!BucketAccess.ownerOf(bucket.settings()).equals(BucketAccess.ownerOf(wanted))) {
                 throw S3Error.BUCKET_ALREADY_EXISTS.because("the bucket exists already, and has another owner");
-            } else if (existed || !has(bucket, wanted, call)) {
-                throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.because("you own this bucket already. It keeps its settings");
+            } else if (!isProtectedAs(bucket, wanted)) {
+                throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.because(
+                        "you own this bucket already, with another ACL or ownership, or without object lock. It keeps its settings");
             }
             Reply reply = Replies.ok();
             reply.headers().set("Location", "/" + bucket.name()).set(ARN_HEADER, arnOf(bucket));
@@ -89,14 +79,11 @@ public final class Buckets {
         });
     }
 
-    private static boolean has(BucketInfo bucket, BucketSettings wanted, Call call) {
-        BucketSettings present = bucket.settings();
+    private static boolean isProtectedAs(BucketInfo bucket, BucketSettings wanted) {
         return AccessNotes.isSame(bucket, wanted)
-                && (present.holds() || !wanted.holds())
-                && regionOf(present, call).equals(regionOf(wanted, call))
-                && Stream.of(BucketDocument.OWNERSHIP, BucketDocument.TAGGING)
-                        .allMatch(document -> document.text(wanted).isEmpty()
-                                || document.text(wanted).equals(document.text(present)));
+                && (bucket.settings().holds() || !wanted.holds())
+                && (BucketAccess.of(bucket.name(), wanted).aclsCount()
+                        || !BucketAccess.of(bucket).aclsCount());
     }
 
     private static String arnOf(BucketInfo bucket) {
@@ -130,7 +117,8 @@ public final class Buckets {
     }
 
     private static BucketSettings configured(BucketSettings settings, Xml configuration) {
-        List<Xml> tags = configuration.child("Tags").map(Xml::children).orElse(List.of());
+        List<Xml> tags =
+                configuration.child("Tags").map(set -> set.children("Tag")).orElse(List.of());
         Xml tagging = Tags.of(Xml.of("Tagging", Xml.of("TagSet", tags)), Tags.MAX_OF_BUCKET)
                 .toXml();
         return located(

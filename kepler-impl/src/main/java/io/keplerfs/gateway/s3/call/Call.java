@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.base.wire.Xml;
+import io.keplerfs.gateway.s3.permission.AclReader;
 import io.keplerfs.gateway.s3.permission.Permissions;
 import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.Replies;
@@ -108,6 +109,15 @@ public final class Call {
     /** Continues with the result. A failure becomes the answer, see {@link io.keplerfs.gateway.s3.protocol.Failures}. */
     public <T> void then(CompletableFuture<T> future, Step<T> next) {
         exchange.then(future, next);
+    }
+
+    /** Continues when the node knows each user to whom the headers or the ACL in the document grant something, if that user exists. */
+    public void withGrantees(byte[] document, Runnable next) {
+        if (AclReader.needsNewestUsers(request, document, context.users())) {
+            then(context.keys.catchUp(), done -> next.run());
+        } else {
+            next.run();
+        }
     }
 
     /** Ends as the future does, but on the event loop. The store ends its calls on the loop of the node, which all requests share. */

@@ -40,7 +40,7 @@ public final class S3Context {
     public final EncryptionKeys encryptionKeys;
     public final RequestLog log;
     private final Semaphore anonymousLookups = new Semaphore(MOST_ANONYMOUS_LOOKUPS);
-    private final KeyCache keys;
+    public final KeyCache keys;
     private final LongSupplier clusterMillis;
 
     /** Starts anywhere, so that the ids of nodes and of their runs differ. */

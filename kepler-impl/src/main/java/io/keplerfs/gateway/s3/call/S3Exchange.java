@@ -21,6 +21,7 @@ import io.keplerfs.gateway.web.JoinBudget;
 import io.keplerfs.gateway.web.WebExchange;
 import io.keplerfs.gateway.web.message.BodyParts;
 import io.keplerfs.gateway.web.message.BodyPipe;
+import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.ByteRange;
 import io.keplerfs.gateway.web.message.DiscardedBody;
 import io.keplerfs.gateway.web.message.Problem;
@@ -58,6 +59,12 @@ public final class S3Exchange extends WebExchange {
 
     /** Whether the request has reached its handler. */
     private volatile boolean admitted;
+
+    /** Whether the request has no body that counts, and has ended. */
+    private volatile boolean endedWithoutBody;
+
+    /** Null once it has run, or once a handler has asked for the body, which can be read only once. */
+    private volatile @Nullable Consumer<Runnable> beforeDenial;
 
     /** Whether the bytes of an object flow. */
     private volatile boolean transfers;
@@ -103,11 +110,25 @@ public final class S3Exchange extends WebExchange {
     /** Passes the request to its handler: at once if that reads a body, and else when the request has ended. */
     public void admit(Operation.Body body, Runnable handle) {
         admitted = true;
-        if (body == Operation.Body.NONE) {
-            receive(new DiscardedBody(context.server.limits().smallBytes(), () -> attempt(handle::run)));
+        if (body == Operation.Body.NONE && !endedWithoutBody) {
+            super.receive(new DiscardedBody(context.server.limits().smallBytes(), () -> {
+                endedWithoutBody = true;
+                attempt(handle::run);
+            }));
         } else {
             handle.run();
         }
+    }
+
+    /** Gives the first AccessDenied to a step, which serves the request again or runs its argument to send the denial. */
+    public void beforeDenial(Consumer<Runnable> step) {
+        beforeDenial = step;
+    }
+
+    @Override
+    public void receive(BodyReceiver receiver) {
+        beforeDenial = null;
+        super.receive(receiver);
     }
 
     /** Reserves memory until the request has ended, or refuses the request. */
@@ -153,7 +174,13 @@ public final class S3Exchange extends WebExchange {
     @Override
     protected void answerFailure(Throwable failure) {
         S3Request request = parsed;
-        if (request != null && CompletionFailures.unwrap(failure) instanceof NotFoundException) {
+        Consumer<Runnable> step = beforeDenial;
+        if (step != null
+                && CompletionFailures.unwrap(failure) instanceof S3Exception refusal
+                && refusal.error() == S3Error.ACCESS_DENIED) {
+            beforeDenial = null;
+            step.accept(() -> answerAfterBody(replyTo(failure)));
+        } else if (request != null && CompletionFailures.unwrap(failure) instanceof NotFoundException) {
             // The store does not say whether the bucket was deleted meanwhile.
             then(context.findBucket(request.bucket()), bucket -> answerAfterBody(replyTo(failure)));
         } else {

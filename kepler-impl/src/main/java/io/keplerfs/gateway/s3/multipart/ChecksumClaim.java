@@ -36,7 +36,10 @@ record ChecksumClaim(Optional<Checksum> value, Optional<String> type) {
         Optional<Checksum> checksum = alike
                 ? upload.checksumType().or(() -> fittingType(known)).map(kind -> Checksum.ofParts(kind, known))
                 : Optional.empty();
-        check(checksum);
+        // Without an algorithm and a value, a type claims nothing.
+        if (value.isPresent() || upload.algorithm().isPresent()) {
+            check(checksum);
+        }
         return checksum;
     }
 
@@ -50,8 +53,15 @@ record ChecksumClaim(Optional<Checksum> value, Optional<String> type) {
         return combines ? Optional.of(Checksum.Type.FULL_OBJECT) : Optional.empty();
     }
 
+    /** For a completion that has succeeded before. Only a value can tell that the client means another object. */
+    void checkRepetition(Optional<Checksum> ofObject) {
+        if (value.isPresent()) {
+            check(ofObject);
+        }
+    }
+
     /** A claim that cannot be checked is refused too. */
-    void check(Optional<Checksum> actual) {
+    private void check(Optional<Checksum> actual) {
         if (value.isPresent() && !value.map(Checksum::algorithm).equals(actual.map(Checksum::algorithm))) {
             throw S3Error.INVALID_REQUEST.because("the parts give no checksum of "
                     + value.get().algorithm() + ". Name that algorithm when you create the upload");

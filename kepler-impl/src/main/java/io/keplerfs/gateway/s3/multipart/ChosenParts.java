@@ -65,20 +65,6 @@ record ChosenParts(SortedMap<Integer, Choice> byNumber) {
         return etags.stream().allMatch(HEX.asMatchPredicate()) ? Optional.of(ETag.ofParts(etags)) : Optional.empty();
     }
 
-    /** A composite checksum proves the object only to a client that knows the checksum and the place of each part. */
-    void checkFitForComposite() {
-        byNumber.forEach((number, choice) -> {
-            if (choice.checksums.isEmpty()) {
-                throw S3Error.INVALID_REQUEST.because(
-                        "the upload has a composite checksum, so part " + number + " needs its checksum in the list");
-            }
-        });
-        if (byNumber.lastKey() != byNumber.size()) {
-            throw S3Error.INVALID_PART_ORDER.because(
-                    "the upload has a composite checksum, so its parts must be numbered from 1 without gaps");
-        }
-    }
-
     /** Returns the chosen ones of the stored parts. Refuses the list unless each is there as the client has described it. */
     List<PartInfo> among(List<PartInfo> stored, MultipartUpload upload, Encryption encryption) {
         Map<Integer, PartInfo> known = Maps.uniqueIndex(stored, PartInfo::number);

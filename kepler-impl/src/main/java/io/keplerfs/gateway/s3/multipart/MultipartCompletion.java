@@ -90,9 +90,6 @@ public final class MultipartCompletion {
     private CompletableFuture<FileInfo> write(ChosenParts chosen, List<PartInfo> parts) {
         checkSize(parts.stream().mapToLong(PartInfo::sizeBytes).sum());
         Optional<Checksum> checksum = claim.checksumOf(parts, upload, encryption);
-        if (upload.checksumType().equals(Optional.of(Checksum.Type.COMPOSITE))) {
-            chosen.checkFitForComposite();
-        }
         Notes notes = encryption
                 .addChecksumTo(ObjectLock.withDefault(upload.notesOfObject(), call), checksum)
                 .withTag(chosen.etag().orElseThrow());
@@ -114,7 +111,7 @@ public final class MultipartCompletion {
                         throw S3Error.OPERATION_ABORTED.because("the upload was completed with other parts");
                     }
                     checkSize(object.sizeBytes());
-                    claim.check(encryption.checksumIn(object.notes()));
+                    claim.checkRepetition(encryption.checksumIn(object.notes()));
                     return object;
                 });
     }

@@ -11,6 +11,7 @@ import io.keplerfs.gateway.s3.permission.AclXml;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Serves the ACLs of buckets and objects. */
@@ -25,7 +26,7 @@ public final class Acls {
 
     public static void putOfBucket(Call call) {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
-        call.body().bytes(document -> {
+        withDocument(call, document -> {
             Acl acl = new AclReader(owner, owner, call.context().users()).fromHeadersOr(document, call.request());
             SettingsUpdate.apply(
                     call,
@@ -53,7 +54,7 @@ public final class Acls {
         BucketAccess access = BucketAccess.of(call.bucketInfo());
         call.then(
                 ObjectName.of(call).head(call.permissions()),
-                object -> call.body().bytes(document -> {
+                object -> withDocument(call, document -> {
                     String owner = access.ownerOf(object.notes());
                     Acl acl = new AclReader(
                                     owner, access.owner(), call.context().users())
@@ -61,6 +62,10 @@ public final class Acls {
                     access.checkNew(acl);
                     replaceOfObject(call, owner, acl);
                 }));
+    }
+
+    private static void withDocument(Call call, Consumer<byte[]> next) {
+        call.body().bytes(document -> call.withGrantees(document, () -> next.accept(document)));
     }
 
     private static void replaceOfObject(Call call, String owner, Acl acl) {

@@ -11,7 +11,6 @@ import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
-import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -96,7 +95,7 @@ public final class ObjectDeletes {
                 throw S3Error.MALFORMED_XML.because(
                         "Delete needs 1 to " + MAX_KEYS + " objects, not " + targets.size());
             }
-            boolean quiet = Elements.isTrue(document, "Quiet");
+            boolean quiet = document.text("Quiet").orElse("").strip().equalsIgnoreCase("true");
             CompletableFuture<List<Xml>> results = call.exchange()
                     .join(targets.stream().mapToInt(Target::weight).sum(), () -> deleteAll(call, targets));
             call.exchange().answerWhenDone(new Encryption.None(), results.thenApply(all -> reply(all, quiet)));

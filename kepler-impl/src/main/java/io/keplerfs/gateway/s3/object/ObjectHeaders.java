@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Keeps the headers with which a client describes an object, and gives them back with each read. */
 public final class ObjectHeaders {
@@ -31,7 +30,6 @@ public final class ObjectHeaders {
     private static final int MAX_METADATA_BYTES = 2048;
     private static final String STANDARD = "STANDARD";
     private static final String REDIRECT = "x-amz-website-redirect-location";
-    private static final int MAX_REDIRECT_BYTES = 2048;
 
     /** Each is kept byte for byte. */
     private static final Map<String, ObjectNote> KEPT = ImmutableMap.<String, ObjectNote>builder()
@@ -81,7 +79,6 @@ public final class ObjectHeaders {
 
     /** Adds the storage class, and the headers that the store has no field for. */
     static Notes addTo(Notes notes, S3Request request) {
-        request.header(REDIRECT).ifPresent(ObjectHeaders::checkRedirect);
         Notes all = withStorageClass(notes, request.header(STORAGE_CLASS).orElse(STANDARD));
         for (Map.Entry<String, ObjectNote> kept : KEPT.entrySet()) {
             String value = String.join(",", request.headers().getAll(kept.getKey()));
@@ -89,14 +86,6 @@ public final class ObjectHeaders {
             all = value.isEmpty() ? all : kept.getValue().set(all, value);
         }
         return all;
-    }
-
-    private static void checkRedirect(String location) {
-        boolean leadsSomewhere = Stream.of("/", "http://", "https://").anyMatch(location::startsWith);
-        if (!location.isEmpty() && (!leadsSomewhere || location.length() > MAX_REDIRECT_BYTES)) {
-            throw S3Error.INVALID_REDIRECT_LOCATION.because(REDIRECT
-                    + " must begin with /, http:// or https://, and may have " + MAX_REDIRECT_BYTES + " bytes");
-        }
     }
 
     private static Notes withStorageClass(Notes notes, String name) {

@@ -18,6 +18,7 @@ import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.protocol.XmlSchema;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,6 +33,9 @@ public record AclReader(String owner, String bucketOwner, Users users) {
 
     /** The limit of AWS. So many grants fit into the notes of an object. */
     private static final int MAX_GRANTS = 100;
+
+    private static final List<String> GRANT_HEADERS =
+            Arrays.stream(Permission.values()).map(AclReader::header).toList();
 
     /** Empty if the headers ask for none. */
     Optional<Acl> fromHeaders(S3Request request) {
@@ -49,6 +53,25 @@ public record AclReader(String owner, String bucketOwner, Users users) {
             throw S3Error.INVALID_REQUEST.because("a request may have x-amz-acl or x-amz-grant-*, but not both");
         }
         return grants.isEmpty() ? canned.map(this::canned) : Optional.of(limited(grants));
+    }
+
+    /**
+     * Whether a request may name a user that was made a moment ago. The users that a node knows may be some seconds old, so they prove
+     * no refusal.
+     *
+     * @param document empty if the request has none
+     */
+    public static boolean needsNewestUsers(S3Request request, byte[] document, Users users) {
+        if (document.length == 0 && GRANT_HEADERS.stream().noneMatch(request::hasHeader)) {
+            return false;
+        }
+        try {
+            new AclReader("", "", users).fromHeadersOr(document, request);
+            return false;
+        } catch (S3Exception refused) {
+            return refused.error() == S3Error.INVALID_ARGUMENT
+                    || refused.error() == S3Error.UNRESOLVABLE_GRANT_BY_EMAIL_ADDRESS;
+        }
     }
 
     private static String header(Permission permission) {
@@ -123,8 +146,7 @@ public record AclReader(String owner, String bucketOwner, Users users) {
     /** An owner may have lost its last key. Clients must still be able to put back the ACL that they got. */
     private String byId(String id) {
         if (!id.equals(owner) && users.byId(id).isEmpty()) {
-            throw S3Exception.invalidArgument(
-                    "CanonicalUser/ID", id, "no user has the id '" + id + "'. A new user is known within 5 s");
+            throw S3Exception.invalidArgument("CanonicalUser/ID", id, "no user has the id '" + id + "'");
         }
         return id;
     }

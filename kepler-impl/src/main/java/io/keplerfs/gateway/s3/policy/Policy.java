@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.policy;
 
 import com.google.gson.JsonSyntaxException;
+import io.keplerfs.base.wire.ForgivingJson;
 import io.keplerfs.base.wire.JsonTrees;
-import io.keplerfs.base.wire.StrictJson;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,7 +44,7 @@ public final class Policy {
      */
     public static Policy parse(String bucket, String json) {
         try {
-            return new Policy(PolicyJson.statements(bucket, StrictJson.parse(json)));
+            return new Policy(PolicyJson.statements(bucket, ForgivingJson.parseQuoted(json)));
         } catch (JsonSyntaxException malformed) {
             throw new MalformedPolicyException("the policy is refused: " + malformed.getMessage(), malformed);
         }

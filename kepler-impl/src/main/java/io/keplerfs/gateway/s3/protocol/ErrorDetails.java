@@ -14,7 +14,7 @@ public final class ErrorDetails {
     private static final int MAX_LENGTH = 1024;
 
     /** A client that meets one of these cannot parse the document, and so misses the code too. */
-    private static final CharMatcher NOT_IN_XML = CharMatcher.inRange('\0', '\037')
+    static final CharMatcher NOT_IN_XML = CharMatcher.inRange('\0', '\037')
             .and(CharMatcher.noneOf("\t\n\r"))
             .or(CharMatcher.inRange('\ufffe', '\uffff'));
 

@@ -2,12 +2,13 @@ package io.keplerfs.gateway.s3.protocol;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableMap;
-import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -17,14 +18,25 @@ import java.util.stream.Collectors;
 public final class Inputs {
     private static final String VERSION = "versionId";
     private static final String PART = "partNumber";
-    private static final int MAX_BUCKETS = 10_000;
 
-    private static final List<String> CONDITIONS =
-            List.of("If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since");
+    /** HTTP defines If-Modified-Since only for reads, and says to ignore it elsewhere. */
+    private static final List<String> CONDITIONS = List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
+
+    private static final Pattern RANGE_FROM_START = Pattern.compile("bytes 0-([0-9]{1,18})/([0-9]{1,18})");
 
     /** Clients repeat the headers of a large put in each of its steps. Its condition counts at the completion. */
     private static final Set<Operation> CHANGE_NO_OBJECT =
             Set.of(Operation.UPLOAD_PART, Operation.UPLOAD_PART_COPY, Operation.ABORT_MULTIPART_UPLOAD);
+
+    private static final Set<Operation> ADD_A_VERSION = Set.of(
+            Operation.PUT_OBJECT,
+            Operation.COPY_OBJECT,
+            Operation.CREATE_MULTIPART_UPLOAD,
+            Operation.UPLOAD_PART,
+            Operation.UPLOAD_PART_COPY,
+            Operation.COMPLETE_MULTIPART_UPLOAD);
+
+    private static final List<String> MARKERS_OF_V2 = List.of("continuation-token", "start-after");
 
     /** Headers of features that KeplerFS lacks, each with the value that asks for nothing. */
     private static final Map<String, String> NOT_BUILT = ImmutableMap.<String, String>builder()
@@ -39,10 +51,8 @@ public final class Inputs {
             .put("x-amz-write-offset-bytes", "")
             .build();
 
-    private static final List<String> FLAGS = List.of(
-            "x-amz-bucket-object-lock-enabled",
-            "x-amz-bypass-governance-retention",
-            "x-amz-skip-destination-validation");
+    private static final List<String> FLAGS =
+            List.of("x-amz-bucket-object-lock-enabled", "x-amz-skip-destination-validation");
 
     private static final Map<String, Operation> BY_TITLE = Arrays.stream(Operation.values())
             .collect(Collectors.toUnmodifiableMap(Operation::toString, Function.identity()));
@@ -93,39 +103,46 @@ public final class Inputs {
             if (!request.parameter(name).orElseThrow().equals(value)) {
                 throw S3Exception.invalidArgument(name, value, "a request may have only one " + name);
             }
-        } else if (isStray(operation, name, value)) {
+        } else if (isStray(operation, request, name, value)) {
             throw S3Exception.invalidArgument(name, value, operation + " does not take the parameter " + name);
         }
         switch (name) {
             case "x-id" -> checkIntention(operation, value);
-            case "list-type" -> require(value.equals("1") || value.equals("2"), parameter, "1 or 2");
-            case "fetch-owner" -> require(isFlag(value), parameter, "true or false");
-            case "max-buckets" -> {
-                Integer count = Ints.tryParse(value);
-                require(count != null && count >= 1 && count <= MAX_BUCKETS, parameter, "1 to " + MAX_BUCKETS);
-            }
             case "max-directory-buckets" -> throw S3Error.NOT_IMPLEMENTED.because("KeplerFS has no directory buckets");
             default -> {}
         }
     }
 
-    private static boolean isStray(Operation operation, String name, String value) {
-        if (Router.isSubResource(name) || name.equals(VERSION) || name.equals(PART)) {
-            return true;
-        } else if (writes(operation)) {
-            String lower = Ascii.toLowerCase(name);
-            // A name without a value may be a sub-resource that AWS has added. Its document must not replace the
-            // object.
-            return List.of("versionid", "partnumber", "uploadid").contains(lower)
-                    || (value.isEmpty() && !lower.startsWith("x-") && !lower.startsWith("content-"));
+    private static boolean isStray(Operation operation, S3Request request, String name, String value) {
+        if (writes(operation)) {
+            return Router.isSubResource(name) || misleadsWrite(operation, Ascii.toLowerCase(name), value);
         }
-        // A client that pages with the marker of the other listing would get the first page for ever.
+        // A client that pages only with the marker of the other listing would get the first page for ever.
         return !value.isEmpty()
                 && switch (operation) {
-                    case LIST_OBJECTS -> name.equals("continuation-token") || name.equals("start-after");
-                    case LIST_OBJECTS_V2 -> name.equals("marker");
+                    case LIST_OBJECTS -> MARKERS_OF_V2.contains(name) && !request.hasParameter("marker");
+                    case LIST_OBJECTS_V2 ->
+                        name.equals("marker") && MARKERS_OF_V2.stream().noneMatch(request::hasParameter);
                     default -> false;
                 };
+    }
+
+    /** Whether the write would hit more or something else than its client means, if it passed over this parameter. */
+    private static boolean misleadsWrite(Operation operation, String lowerName, String value) {
+        boolean hasNoSubResource = operation.subResource().isEmpty();
+        boolean destroys = hasNoSubResource || operation.method().equals("DELETE");
+        return switch (lowerName) {
+            // A new object gets a version of its own, whichever the request names.
+            case "versionid" -> !ADD_A_VERSION.contains(operation) && (destroys || !value.isEmpty());
+            case "partnumber", "uploadid" -> destroys;
+            // A name without a value may be a sub-resource that AWS has added, or one with a typo.
+            default ->
+                hasNoSubResource
+                        && value.isEmpty()
+                        && !lowerName.isEmpty()
+                        && !lowerName.startsWith("x-")
+                        && !lowerName.startsWith("content-");
+        };
     }
 
     /** SDKs name the operation that they mean. An abort that has lost its upload id must not delete the object. */
@@ -174,13 +191,19 @@ public final class Inputs {
             }
         }
         // The fragment would replace the whole object.
-        if (operation == Operation.PUT_OBJECT && request.hasHeader("Content-Range")) {
+        if (operation == Operation.PUT_OBJECT
+                && !request.header("Content-Range").map(Inputs::isWhole).orElse(true)) {
             throw notImplemented(operation, "Content-Range");
         }
         for (String name : FLAGS) {
             String value = request.header(name).orElse("");
             require(isFlag(value), new S3Request.Parameter(name, value), "true or false");
         }
+    }
+
+    private static boolean isWhole(String contentRange) {
+        Matcher range = RANGE_FROM_START.matcher(contentRange);
+        return range.matches() && Long.parseLong(range.group(1)) + 1 == Long.parseLong(range.group(2));
     }
 
     private static S3Exception notImplemented(Operation operation, String header) {

@@ -10,7 +10,6 @@ import io.keplerfs.base.wire.Xml;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /** The tags of an object or a bucket, sorted by key. */
 public record Tags(ImmutableSortedMap<String, String> values) {
@@ -20,7 +19,6 @@ public record Tags(ImmutableSortedMap<String, String> values) {
 
     private static final int MAX_KEY_LENGTH = 128;
     private static final int MAX_VALUE_LENGTH = 256;
-    private static final Pattern TEXT = Pattern.compile("[\\p{L}\\p{Z}\\p{N}_.:/=+@-]*");
 
     /** The tags that a request gives to a new object. */
     public static Tags of(S3Request request) {
@@ -72,11 +70,8 @@ public record Tags(ImmutableSortedMap<String, String> values) {
         } else if (tag.value().length() > MAX_VALUE_LENGTH) {
             throw invalid(tag, "has more than " + MAX_VALUE_LENGTH + " characters")
                     .withDetail("TagValue", tag.value());
-        } else if (!TEXT.matcher(tag.name() + tag.value()).matches()) {
-            throw invalid(tag, "may have only letters, digits, blanks and + - = . _ : / @")
-                    .withDetail("TagValue", tag.value());
-        } else if (tag.name().startsWith("aws:")) {
-            throw invalid(tag, "has the reserved prefix aws:");
+        } else if (ErrorDetails.NOT_IN_XML.matchesAnyOf(tag.name() + tag.value())) {
+            throw invalid(tag, "has a control character, which no answer could show");
         }
     }
 

@@ -3,7 +3,6 @@ package io.keplerfs.gateway.s3.signature;
 import com.google.common.primitives.Longs;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
-import io.keplerfs.gateway.s3.protocol.QueryHeaders;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import java.util.Optional;
@@ -82,22 +81,11 @@ record BodyClaims(
         return request.header(name);
     }
 
-    /** An SDK announces the checksum that it sends. A presigned URL and a form may ask for one that they do not know. */
+    /** A request may ask for a checksum that it does not know. One that it sends outweighs the name. */
     private static Optional<ChecksumAlgorithm> algorithm(S3Request request, Optional<ChecksumAlgorithm> sent) {
-        Optional<ChecksumAlgorithm> named = single(request, SDK_ALGORITHM)
+        return sent.or(() -> single(request, SDK_ALGORITHM)
                 .or(() -> single(request, Checksum.PREFIX + "algorithm"))
-                .map(ChecksumAlgorithm::parse);
-        if (sent.isEmpty() && request.hasHeader(SDK_ALGORITHM) && !QueryHeaders.isFromQuery(request, SDK_ALGORITHM)) {
-            throw S3Error.INVALID_REQUEST.because(
-                    SDK_ALGORITHM + " needs its x-amz-checksum- header, or x-amz-trailer");
-        }
-        // For a part, and in a presigned URL, the checksum that is sent outweighs the name.
-        boolean binds = !request.hasParameter("uploadId") && !QueryHeaders.isFromQuery(request, SDK_ALGORITHM);
-        if (binds && sent.isPresent() && named.isPresent() && !sent.equals(named)) {
-            throw S3Error.BAD_DIGEST.because(
-                    "the request names the algorithm " + named.get() + ", but has a checksum of " + sent.get());
-        }
-        return sent.or(() -> named);
+                .map(ChecksumAlgorithm::parse));
     }
 
     private static ChecksumAlgorithm algorithmOfTrailer(String announced) {

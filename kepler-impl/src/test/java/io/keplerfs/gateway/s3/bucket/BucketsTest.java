@@ -33,18 +33,18 @@ class BucketsTest {
     }
 
     @Test
-    void outsideTheFirstRegionNobodyCreatesABucketAgain() {
+    void creatingABucketAgainIsRefusedIfItLacksTheProtectionThatIsAskedFor() {
         String bucket = S3Client.newBucketName();
         String europe =
                 "<CreateBucketConfiguration><LocationConstraint>eu-west-1</LocationConstraint></CreateBucketConfiguration>";
         ANN.put(bucket).body(europe).send().isOk();
 
         ANN.put(bucket)
+                .header("x-amz-object-ownership", "BucketOwnerEnforced")
                 .body(europe)
                 .send()
                 .isError(S3Error.BUCKET_ALREADY_OWNED_BY_YOU)
                 .has("BucketName", bucket);
-        ANN.put(bucket).send().isError(S3Error.BUCKET_ALREADY_OWNED_BY_YOU);
         BOB.put(bucket).body(europe).send().isError(S3Error.BUCKET_ALREADY_EXISTS);
     }
 

@@ -57,7 +57,7 @@ class LifecycleTest {
         assertRefused(S3Error.MALFORMED_XML, "<Status>enabled</Status>" + AFTER_A_DAY);
         assertRefused(S3Error.MALFORMED_XML, "<Filter><Suffix>.tmp</Suffix></Filter>" + ENABLED + AFTER_A_DAY);
         assertRefused(S3Error.MALFORMED_XML, "<Filter>tmp/</Filter>" + ENABLED + AFTER_A_DAY);
-        assertRefused(S3Error.MALFORMED_XML, ENABLED + AFTER_A_DAY + AFTER_A_DAY);
+        assertRefused(S3Error.MALFORMED_XML, ENABLED + AFTER_A_DAY + "<Expiration><Days>9</Days></Expiration>");
         assertRefused(S3Error.INVALID_ARGUMENT, ENABLED + "<Expiration><Days>0</Days></Expiration>");
         assertRefused(S3Error.INVALID_ARGUMENT, ENABLED + "<Expiration><Date>2030-01-01T12:00:00Z</Date></Expiration>");
         assertRefused(

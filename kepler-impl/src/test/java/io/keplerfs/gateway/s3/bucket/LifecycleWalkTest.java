@@ -7,6 +7,7 @@ import com.google.common.collect.Streams;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
@@ -234,6 +236,19 @@ class LifecycleWalkTest {
         assertThat(versions(bucket)).hasSize(1);
         walk(bucket, 5);
         assertThat(versions(bucket)).isEmpty();
+    }
+
+    @Test
+    void aRoundNotesHowFarItRemovesVersionsAndThatOutlastsTheRules() throws Exception {
+        Bucket bucket = withRules(
+                ANN.newVersionedBucket(), "<Filter><Prefix>old logs/</Prefix></Filter>" + NONCURRENT + MARKERS);
+        Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+
+        round(0, bucket, now);
+        ANN.delete(bucket.name() + "?lifecycle").send().hasStatus(204);
+
+        assertThat(ExpiredHistory.of(cluster.bucketInfo(bucket.name()).settings()))
+                .isEqualTo(new ExpiredHistory(Map.of("old logs/", now.minus(Duration.ofDays(3))), true, false));
     }
 
     private static void round(int node, Bucket bucket, Instant now) throws IOException {

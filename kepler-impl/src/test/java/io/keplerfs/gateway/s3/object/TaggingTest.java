@@ -95,12 +95,10 @@ class TaggingTest {
                 tagging("k".repeat(129), ""),
                 tagging("k", "v".repeat(257)),
                 tagging("", "v"),
-                tagging("who?", "v"),
-                tagging("k", "a;b"),
-                tagging("aws:k", "v"),
                 tagging("k", "1", "k", "2"))) {
             ANN.put(object + "?tagging").body(bad).send().isError(S3Error.INVALID_TAG);
         }
+        ANN.put(object).header(Tags.HEADER, "a=%01").send().isError(S3Error.INVALID_TAG);
         ANN.put(object).header(Tags.HEADER, "a=%zz").send().isError(S3Error.INVALID_ARGUMENT);
         ANN.head(object).send().hasHeader("x-amz-tagging-count", "10");
     }
