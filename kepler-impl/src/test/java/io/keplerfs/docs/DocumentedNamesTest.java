@@ -32,7 +32,7 @@ class DocumentedNamesTest {
     private static final List<String> JDK_PREFIXES =
             List.of("", "java.io.", "java.lang.", "java.util.", "java.util.function.");
 
-    /** The first cell of a row. The table of upgrading.md has the calls there that do not exist. */
+    /** The first cell of a row. The table of migration.md has the calls there that do not exist. */
     private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);
 
     private final Map<String, List<String>> sources = new HashMap<>();
@@ -64,7 +64,7 @@ class DocumentedNamesTest {
 
     private static String withoutOldCalls(Path document) throws IOException {
         String text = Files.readString(document);
-        return document.endsWith("upgrading.md") ? OLD_CALL.matcher(text).replaceAll("") : text;
+        return document.endsWith("migration.md") ? OLD_CALL.matcher(text).replaceAll("") : text;
     }
 
     /** Operations, errors, elements and headers of S3 look like types. */
