@@ -1,12 +1,14 @@
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflict;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
+import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -17,12 +19,20 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.EventFilter;
+import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
+import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.folder.PastFolder;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Target;
 import java.io.Writer;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -49,10 +59,11 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Writes three data directories, the key file of S3, and written.properties with the ids that the cluster chose. make-cluster.sh
- * runs it, and has made cluster-eb7be69e.zip with the kepler.jar of that commit, and cluster-level-2.zip.
+ * runs it, and has made each cluster-NAME.zip. The older ones lack what later releases have added.
  */
 public final class MakeReleasedCluster {
     static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
+    static final BucketSettings VERSIONED = BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON);
     static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");
     static final String SECRET_OF_ANN = "the-secret-key-of-ann";
     static final String SSE = "x-amz-server-side-encryption";
@@ -62,6 +73,8 @@ public final class MakeReleasedCluster {
     static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     static Path home;
+    static KeplerNode offsite;
+    static List<Target> targets;
 
     public static void main(String[] args) {
         home = Path.of(args[0]);
@@ -79,6 +92,7 @@ public final class MakeReleasedCluster {
         Path keys = Files.createDirectory(home).resolve("s3.keys");
         Files.write(keys, List.of("default " + base64(content(1, 32)), "payroll " + base64(content(2, 32))));
         Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
+        startTargets();
         start("a", "b", "c");
         accessKeys();
         versions();
@@ -88,6 +102,10 @@ public final class MakeReleasedCluster {
         encrypted();
         bucketMadeAnew();
         quota();
+        smallFiles();
+        rulesOfS3();
+        followers();
+        ClusterAdmin.of(cluster()).upgrade().hold();
         conflicts();
         try (Writer out = Files.newBufferedWriter(home.resolve("written.properties"))) {
             WRITTEN.store(out, null);
@@ -130,6 +148,89 @@ public final class MakeReleasedCluster {
     static void quota() throws Exception {
         cluster().createBucket("limited").put("only", content(85, 500));
         ClusterAdmin.of(cluster()).quotas().set("limited", Quota.NONE.withBytes(600).withFiles(5));
+    }
+
+    /** The sizes around the limits for bytes inside a manifest, a copy, and a restored version. */
+    static void smallFiles() throws Exception {
+        Bucket small = cluster().bucket(cluster().createBucket("small", VERSIONED).name());
+        for (int size : new int[] {0, 1, 512, 16_384, 16_385, 65_535, 65_536, 65_537}) {
+            small.put("size-" + size, content(100, size));
+        }
+        small.copy("size-65536", "copy", PutOptions.defaults());
+        Instant then = small.put("restored", content(101, 40_000)).modifiedAt();
+        Thread.sleep(10);
+        small.put("restored", content(102, 10));
+        PastFolder.of(cluster(), "small", "restored", then).restore(FolderOptions.defaults());
+        WRITTEN.put("restored.to", then.toString());
+    }
+
+    static void rulesOfS3() throws Exception {
+        s3("PUT", "rules", new byte[0]);
+        put("rules/open", content(110, 100), "x-amz-acl", "public-read");
+        put("rules/denied", content(111, 100), "x-amz-acl", "public-read");
+        Map<String, String> documents = Map.of(
+                "policy",
+                "{\"Statement\":{\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\","
+                        + "\"Resource\":\"arn:aws:s3:::rules/denied\"}}",
+                "lifecycle",
+                "<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter><Prefix>tmp/</Prefix></Filter>"
+                        + "<Expiration><Days>7</Days></Expiration></Rule></LifecycleConfiguration>",
+                "cors",
+                "<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule>"
+                        + "</CORSConfiguration>",
+                "website",
+                "<WebsiteConfiguration><IndexDocument><Suffix>open</Suffix></IndexDocument></WebsiteConfiguration>",
+                "tagging",
+                "<Tagging><TagSet><Tag><Key>team</Key><Value>red</Value></Tag></TagSet></Tagging>");
+        for (String name : documents.keySet()) {
+            s3("PUT", "rules?" + name, documents.get(name).getBytes(UTF_8));
+        }
+    }
+
+    /** Another cluster for the mirrors, and a receiver that refuses the events of one key. Neither is part of the fixture. */
+    static void startTargets() throws Exception {
+        offsite = KeplerNode.start(KeplerOptions.inMemory("offsite", InMemoryNetwork.create())
+                .httpPort(0)
+                .build());
+        offsite.awaitReady(Duration.ofMinutes(1));
+        HttpServer receiver = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        receiver.createContext("/", exchange -> {
+            String event = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            exchange.sendResponseHeaders(event.contains("in/refused") ? 400 : 204, -1);
+            exchange.close();
+        });
+        receiver.start();
+        targets = List.of(
+                Target.kepler("offsite", offsite.httpUri().orElseThrow().toString(), "", ""),
+                Target.webhook("hook", "http://127.0.0.1:" + receiver.getAddress().getPort(), "the-secret-of-the-webhook"));
+    }
+
+    /** A mirror that follows, one that is paused, and a webhook with a filter and a failed key. */
+    static void followers() throws Exception {
+        Mirrors mirrors = ClusterAdmin.of(cluster()).mirrors();
+        offsite.cluster().createBucket("mirrored", VERSIONED);
+        offsite.cluster().createBucket("paused");
+        cluster().createBucket("mirrored").put("a", content(120, 300));
+        cluster().createBucket("paused").put("a", content(121, 300));
+        Bucket hooked = cluster().createBucket("hooked");
+        mirrors.add("mirrored", "offsite", MirrorOptions.defaults());
+        mirrors.add("paused", "offsite", MirrorOptions.defaults().withDeletes(false).withHistory(false));
+        mirrors.addWebhook("hooked", "hook", List.of(EventFilter.ALL.withId("inbox").withPrefix("in/")));
+        until("all follow", () -> mirrors.list().stream().allMatch(one -> one.lag().isPresent()));
+        hooked.put("in/sent", content(122, 10));
+        hooked.put("in/refused", content(123, 10));
+        until("a key has failed", () -> !mirrors.failedKeys("hooked", "hook").isEmpty());
+        until("the states are stored", () -> mirrors.list().stream()
+                .allMatch(one -> one.changes() > 0 && one.failedKeys() == (one.target().equals("hook") ? 1 : 0)));
+        // The cursor is stored every few seconds.
+        Thread.sleep(10_000);
+        mirrors.pause("paused", "offsite");
+        mirrors.pause("hooked", "hook");
+        until("two are paused", () -> mirrors.list().stream()
+                .filter(one -> one.state() == FollowerStatus.State.PAUSED)
+                .count() == 2);
+        Thread.sleep(5_000);
+        hooked.put("in/waiting", content(124, 10));
     }
 
     static void versions() throws Exception {
@@ -308,7 +409,7 @@ public final class MakeReleasedCluster {
         mac.init(new SecretKeySpec(SECRET_OF_ANN.getBytes(UTF_8), "HmacSHA1"));
         request.header("Authorization", "AWS ann-key:" + base64(mac.doFinal((signed + "/" + target).getBytes(UTF_8))));
         HttpResponse<String> answer = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-        if (answer.statusCode() != 200 || answer.body().contains("<Error>")) {
+        if (answer.statusCode() / 100 != 2 || answer.body().contains("<Error>")) {
             throw new IllegalStateException(method + " " + target + ": " + answer.body());
         }
         return answer;
@@ -334,6 +435,7 @@ public final class MakeReleasedCluster {
                             .seeds(number == 0 ? List.of() : List.of("127.0.0.1:23200", "127.0.0.1:23201"))
                             .clusterSecret("correct horse battery staple")
                             .chunkSizeBytes(64 * 1024)
+                            .targets(targets)
                             .evictAfter(Duration.ofHours(1))
                             .s3(s3 -> s3.withPort(0).withSignatureV2(true).withKeyFile(home.resolve("s3.keys")))
                             .build()));

@@ -15,19 +15,23 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Takes three processes of the last release through an update, back, and through the update again, while {@link MixedWrites} runs.
+ * Takes three processes of the last release, and three of the first, through an update, back, and through the update again, while {@link MixedWrites} runs.
  * It follows docs/operating/upgrading.md.
  */
 @Tag("long")
 class UpgradeIT {
     private static final Map<String, String> SECRET =
             Map.of("CLUSTER_SECRET", "the secret of the cluster that is updated");
+
+    private static final String OF_LEVEL_ONE = "eb7be69eae3870022c205a53895ba4025b2745b9";
 
     @TempDir
     Path home;
@@ -36,9 +40,14 @@ class UpgradeIT {
     private Daemons nodes;
     private MixedWrites writes;
 
-    @Test
-    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind() throws Exception {
-        lastRelease = buildLastRelease();
+    static List<String> releases() throws IOException {
+        return List.of(Files.readString(Path.of("../.ci/last-release")).strip(), OF_LEVEL_ONE);
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
+        lastRelease = build(commit);
         nodes = Daemons.prepare(home, 3, SECRET);
         nodes.all().forEach(node -> node.with("NETWORK", "local").withJar(lastRelease));
         try (S3Daemons cluster = S3Daemons.start(nodes);
@@ -63,13 +72,12 @@ class UpgradeIT {
         }
     }
 
-    private static Path buildLastRelease() throws IOException, InterruptedException {
-        String commit = Files.readString(Path.of("../.ci/last-release")).strip();
+    private static Path build(String commit) throws IOException, InterruptedException {
         ToolCheck.program("mvn");
         Process lookUp = new ProcessBuilder(ToolCheck.program("git"), "cat-file", "-e", commit).start();
-        ToolCheck.require(lookUp.waitFor() == 0, "the git history lacks the last release, " + commit);
+        ToolCheck.require(lookUp.waitFor() == 0, "the git history lacks the release " + commit);
 
-        Process build = new ProcessBuilder("../.ci/build-last-release")
+        Process build = new ProcessBuilder("../.ci/build-last-release", commit)
                 .redirectErrorStream(true)
                 .start();
         String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.primitives.Bytes;
+import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.Conflict;
@@ -30,7 +31,10 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.EventFilter;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
@@ -38,10 +42,15 @@ import io.keplerfs.admin.User;
 import io.keplerfs.backend.disk.directory.NodeFile;
 import io.keplerfs.base.wire.FollowRule;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -53,11 +62,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -67,12 +79,12 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Starts today's nodes on the data directories of three nodes, once for each format level. Node a had stopped with a fast write that
+ * Starts today's nodes on the data directories of three nodes, once for each release and format level. Node a had stopped with a fast write that
  * only it had, and b and c were killed. {@code MakeReleasedCluster.java} beside the directories shows what was written. The tests
  * share the cluster, and none reads what another one changes.
  */
 @ParameterizedClass
-@EnumSource(FormatLevel.class)
+@EnumSource(ReleasedClusterTest.Fixture.class)
 class ReleasedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");
@@ -88,13 +100,33 @@ class ReleasedClusterTest {
     @TempDir
     private static Path homes;
 
+    /** What the target of the webhook has got. */
+    private static final List<String> EVENTS = new CopyOnWriteArrayList<>();
+
+    private static @Nullable HttpServer receiver;
+
+    /** The files {@code cluster-NAME.zip}, the oldest first. Each has all that the one before it has. */
+    enum Fixture {
+        EB7BE69E(FormatLevel.ONE),
+        LEVEL_2(FormatLevel.TWO),
+        DED580AC(FormatLevel.TWO),
+        LEVEL_3(FormatLevel.THREE);
+
+        final FormatLevel level;
+
+        Fixture(FormatLevel level) {
+            this.level = level;
+        }
+    }
+
     @Parameter
-    private FormatLevel level;
+    private Fixture fixture;
 
     @BeforeParameterizedClassInvocation
-    static void startNodesOnCopies(FormatLevel level) throws Exception {
-        Path home = Files.createDirectory(homes.resolve(level.name()));
-        try (FileSystem zipped = openZip(level);
+    static void startNodesOnCopies(Fixture fixture) throws Exception {
+        Path home = Files.createDirectory(homes.resolve(fixture.name()));
+        List<Target> targets = fixture.compareTo(Fixture.DED580AC) < 0 ? List.of() : List.of(startReceiver());
+        try (FileSystem zipped = openZip(fixture);
                 Stream<Path> entries = Files.walk(zipped.getPath("/")).skip(1)) {
             for (Path entry : entries.toList()) {
                 Files.copy(entry, home.resolve(entry.toString().substring(1)));
@@ -107,6 +139,7 @@ class ReleasedClusterTest {
             KeplerOptions.Builder options = KeplerOptions.local(label, home.resolve(label))
                     .httpPort(KeplerOptions.NO_HTTP)
                     .fsync(false)
+                    .targets(targets)
                     .clusterSecret(SECRET)
                     .conflictRetention(Duration.ofDays(36_500))
                     .s3(s3 -> s3.withPort(0).withKeyFile(home.resolve("s3.keys")));
@@ -125,10 +158,31 @@ class ReleasedClusterTest {
         NODES.forEach(KeplerNode::close);
         NODES.clear();
         WRITTEN.clear();
+        EVENTS.clear();
+        if (receiver != null) {
+            receiver.stop(0);
+            receiver = null;
+        }
     }
 
-    private static FileSystem openZip(FormatLevel level) throws Exception {
-        String name = level == FormatLevel.ONE ? "eb7be69e" : "level-" + level.number();
+    private static Target startReceiver() throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            EVENTS.add(new String(exchange.getRequestBody().readAllBytes(), ISO_8859_1));
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        server.start();
+        receiver = server;
+        return Target.webhook("hook", "http://127.0.0.1:" + server.getAddress().getPort(), "the-secret-of-the-webhook");
+    }
+
+    private void assumeSince(Fixture first) {
+        assumeThat(fixture).as("older fixtures lack it").isGreaterThanOrEqualTo(first);
+    }
+
+    private static FileSystem openZip(Fixture fixture) throws Exception {
+        String name = fixture.name().toLowerCase(Locale.ROOT).replace('_', '-');
         return FileSystems.newFileSystem(Path.of(Objects.requireNonNull(
                         ReleasedClusterTest.class.getResource("/data-directories/cluster-" + name + ".zip"))
                 .toURI()));
@@ -185,15 +239,102 @@ class ReleasedClusterTest {
     @Test
     void theDirectoriesKeepTheirLevel() throws IOException {
         for (KeplerNode node : NODES) {
-            assertThat(NodeFile.read(homes.resolve(level.name()).resolve(node.label()))
+            assertThat(NodeFile.read(homes.resolve(fixture.name()).resolve(node.label()))
                             .format())
-                    .isEqualTo(level.number());
+                    .isEqualTo(fixture.level.number());
         }
     }
 
     @Test
+    void eachLevelHasAFixture() {
+        assertThat(Fixture.values()).extracting(one -> one.level).contains(FormatLevel.values());
+    }
+
+    @Test
+    void theHoldOfTheLevelLasts() throws IOException {
+        assumeSince(Fixture.DED580AC);
+
+        assertThat(ClusterAdmin.of(NODES.get(0).cluster()).upgrade().status().held())
+                .isTrue();
+    }
+
+    @Test
+    void smallFilesOfEverySizeAreWholeAndARestoredOneIsRecognised() throws IOException {
+        assumeSince(Fixture.DED580AC);
+        Bucket small = bucket("small");
+
+        for (int size : new int[] {0, 1, 512, 16_384, 16_385, 65_535, 65_536, 65_537}) {
+            assertBytes(small.get("size-" + size), content(100, size));
+        }
+        assertBytes(small.get("copy"), content(100, 65_536));
+        assertBytes(small.get("restored"), content(101, 40_000));
+        PastFolder past =
+                PastFolder.of(NODES.get(0).cluster(), "small", "restored", Instant.parse(written("restored.to")));
+        assertThat(past.restore(FolderOptions.defaults()).unchanged()).isOne();
+    }
+
+    @Test
+    void theRulesOfS3StayInForce() {
+        assumeSince(Fixture.DED580AC);
+        S3Client anonymous = ann().withKey("", "");
+
+        assertBytes(anonymous.get("rules/open"), content(110, 100));
+        anonymous.get("rules/denied").send().hasStatus(403);
+        anonymous
+                .get("rules/open")
+                .header("Origin", "http://example.com")
+                .send()
+                .hasHeader("Access-Control-Allow-Origin", "*");
+        ann().get("rules?lifecycle").send().has("Rule/Filter/Prefix", "tmp/");
+        ann().get("rules?website").send().has("IndexDocument/Suffix", "open");
+        ann().get("rules?tagging").send().has("TagSet/Tag/Value", "red");
+    }
+
+    @Test
+    void mirrorsKeepTheirOptionsAndStates() throws IOException {
+        assumeSince(Fixture.DED580AC);
+        FollowerStatus following = follower("mirrored");
+        FollowerStatus paused = follower("paused");
+
+        assertThat(following.options()).contains(MirrorOptions.defaults());
+        assertThat(following.state()).isNotEqualTo(FollowerStatus.State.PAUSED);
+        assertThat(paused.options())
+                .contains(MirrorOptions.defaults().withDeletes(false).withHistory(false));
+        assertThat(paused.state()).isEqualTo(FollowerStatus.State.PAUSED);
+        assertThat(List.of(following, paused)).allSatisfy(mirror -> {
+            assertThat(mirror.target()).isEqualTo("offsite");
+            assertThat(mirror.bytes()).isEqualTo(300);
+        });
+    }
+
+    @Test
+    void aWebhookKeepsItsFilterAndItsFailedKeyAndSendsWhatHasWaited() throws IOException {
+        assumeSince(Fixture.DED580AC);
+        Mirrors followers = ClusterAdmin.of(NODES.get(0).cluster()).mirrors();
+        assertThat(follower("hooked").filters())
+                .containsExactly(EventFilter.ALL.withId("inbox").withPrefix("in/"));
+        assertThat(followers.failedKeys("hooked", "hook"))
+                .extracting(FollowerStatus.FailedKey::key)
+                .containsExactly("in/refused");
+
+        followers.resume("hooked", "hook");
+
+        await().atMost(PATIENCE).until(() -> EVENTS.stream().anyMatch(event -> event.contains("in/waiting")));
+        await().atMost(PATIENCE)
+                .until(() -> followers.failedKeys("hooked", "hook").isEmpty());
+        assertThat(EVENTS).anyMatch(event -> event.contains("in/refused"));
+    }
+
+    private static FollowerStatus follower(String bucket) throws IOException {
+        return ClusterAdmin.of(NODES.get(0).cluster()).mirrors().list().stream()
+                .filter(one -> one.bucket().equals(bucket))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
     void mirrorsWaitForLevelTwo() throws IOException {
-        assumeThat(level).isEqualTo(FormatLevel.ONE);
+        assumeThat(fixture.level).isEqualTo(FormatLevel.ONE);
         KeplerCluster cluster = NODES.get(0).cluster();
         FollowRule rule = FollowRule.mirror("offsite", 1, MirrorOptions.defaults());
         String bucket = cluster.buckets().get(0).name();
@@ -205,7 +346,7 @@ class ReleasedClusterTest {
 
     @Test
     void aBucketThatWasMadeAnewKeepsItsFilesAndItsCursors() throws IOException {
-        assumeThat(level).as("only later levels give it a space of its own").isNotEqualTo(FormatLevel.ONE);
+        assumeSince(Fixture.LEVEL_2);
         Bucket anew = bucket("anew");
 
         assertThat(anew.list("")).extracting(FileInfo::key).containsExactly("later", "present");
@@ -218,7 +359,7 @@ class ReleasedClusterTest {
 
     @Test
     void aBucketKeepsItsQuotaAndItsUsage() throws IOException {
-        assumeThat(level).as("only later levels have quotas").isNotEqualTo(FormatLevel.ONE);
+        assumeSince(Fixture.LEVEL_2);
         BucketUsage usage = ClusterAdmin.of(NODES.get(0).cluster()).quotas().usage("limited");
 
         assertThat(usage.quota()).isEqualTo(Quota.NONE.withBytes(600).withFiles(5));
@@ -229,7 +370,7 @@ class ReleasedClusterTest {
 
     @Test
     void writesThatOnlyTheCommitLogHadAreThere() throws Exception {
-        try (FileSystem zipped = openZip(level);
+        try (FileSystem zipped = openZip(fixture);
                 Stream<Path> entries = Files.walk(zipped.getPath("/"))) {
             List<Path> holders = new ArrayList<>();
             for (Path file : entries.filter(Files::isRegularFile).toList()) {
