@@ -1,5 +1,7 @@
 package io.keplerfs.cluster.identity;
 
+import io.keplerfs.spi.TransportException;
+import java.util.concurrent.CompletionException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
@@ -35,7 +37,7 @@ import java.util.function.BiConsumer;
  * request            u8 kind | report
  * answer             report
  * report             uuid cluster id | long epoch of the sender | ledger
- * setting "ledger"   uuid cluster id | ledger
+ * setting "ledger"   uuid cluster id | ledger as it is stored
  * </pre>
  */
 final class RunGossip {
@@ -46,7 +48,7 @@ final class RunGossip {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** A node that takes no steps compares so rarely. That passes on what it knows of third nodes. */
     private static final int IDLE_TICKS = 10;
-    /** Runs in an entry. A third node cannot compare reports that are further apart, but the node itself can. */
+    /** Runs in an entry. A third node cannot compare reports that are further apart, so it asks the node itself. */
     private static final int RUNS_TOLD = 4;
     /** About so many entries of third nodes are in a report, which is 4 KB at most. Each report has other ones. */
     private static final int OTHERS_TOLD = 32;
@@ -102,7 +104,7 @@ final class RunGossip {
                 .map(WireReader::new)
                 .ifPresent(in -> {
                     clusterId = in.uuid();
-                    stored = RunLedger.read(in);
+                    stored = RunLedger.readStored(in);
                 });
         learn(stored);
         views.onChange(ownership -> {
@@ -111,9 +113,10 @@ final class RunGossip {
         });
         rpc.serve(MessageKind.RUNS, (from, head, body, responder) -> {
             Report told = Report.read(head);
-            loop.execute(() -> {
+            loop.when(enterRun(), (entered, failure) -> {
                 hear(from, told);
-                responder.respond(report(new WireWriter(), from).toMessage());
+                noteCompared(from);
+                responder.respond(report(new WireWriter(), from, ledger).toMessage());
             });
         });
     }
@@ -144,7 +147,7 @@ final class RunGossip {
 
     /** Whether this node must compare with a peer before they work together. Thread-safe. */
     boolean mustCompare(NodeId peer) {
-        return !compared.contains(peer)
+        return (!compared.contains(peer) || ledger.hasUnchecked(peer))
                 && isOn()
                 && views.ownership().flatMap(known -> known.member(peer)).isPresent();
     }
@@ -161,8 +164,10 @@ final class RunGossip {
         Comparison running = comparing.merge(
                 peer, next, (old, fresh) -> fresh.beganNanos - old.beganNanos < TICK.toNanos() ? old : fresh);
         if (running.equals(next)) {
-            rpc.ask(peer, report(MessageKind.RUNS.request(), peer), TIMEOUT, Report::read)
-                    .thenAcceptAsync(told -> hear(peer, told), loop::execute)
+            listenFirst(peer)
+                    .thenCompose(heard -> enterRun())
+                    .thenCompose(entered -> exchange(peer, ledger))
+                    .thenRun(() -> noteCompared(peer))
                     .whenComplete((heard, failure) -> {
                         comparing.remove(peer, next);
                         if (failure == null) {
@@ -173,6 +178,44 @@ final class RunGossip {
                     });
         }
         return running.done;
+    }
+
+    /**
+     * Hears what a peer knows before this node tells its own marks. A release of level 2 drops a mark that is too old to be compared with
+     * them, and that mark may be the only proof of a restore.
+     */
+    private CompletableFuture<Void> listenFirst(NodeId peer) {
+        return compared.contains(peer) || run.mark().number() < RUNS_TOLD
+                ? CompletableFuture.completedFuture(null)
+                : exchange(peer, ledger.filter((node, progress) -> !node.equals(rpc.self())));
+    }
+
+    /** Members must know this run before they work with it. If the disk refuses, they hear of it with a later step. */
+    private CompletableFuture<Void> enterRun() {
+        return run.hasEntered()
+                ? CompletableFuture.completedFuture(null)
+                : run.advance().handle((mark, unwritten) -> true).thenRunAsync(() -> learn(RunLedger.EMPTY), loop::execute);
+    }
+
+    /** Completes on the loop. */
+    private CompletableFuture<Void> exchange(NodeId peer, RunLedger known) {
+        Optional<Run.Mark> asked = known.find(peer).flatMap(progress -> progress.unchecked().stream().findFirst());
+        return rpc.ask(peer, report(MessageKind.RUNS.request(), peer, known), TIMEOUT, Report::read)
+                .thenAcceptAsync(
+                        told -> {
+                            hear(peer, told);
+                            asked.ifPresent(mark -> confirm(peer, mark, told));
+                        },
+                        loop::execute);
+    }
+
+    /** A peer checks its marks only while it has a view of this cluster. Without that, the comparison fails. */
+    private void confirm(NodeId peer, Run.Mark asked, Report answer) {
+        if (!isOfThisCluster(answer) || answer.epoch() == 0 || answer.ledger().hasForgotten(peer)) {
+            throw new CompletionException(TransportException.notDelivered(
+                    "node " + rpc.nameOf(peer) + " has not confirmed that it has come as far as " + asked, null));
+        }
+        ledger = ledger.change(peer, progress -> progress.confirmed(asked));
     }
 
     private boolean isOn() {
@@ -200,7 +243,7 @@ final class RunGossip {
         if (storing.equals(stored)) {
             return CompletableFuture.completedFuture(0);
         }
-        byte[] bytes = storing.write(new WireWriter().uuid(clusterId)).toBytes();
+        byte[] bytes = storing.writeStored(new WireWriter().uuid(clusterId)).toBytes();
         return store.write(tables -> {
                     tables.putSetting(SETTING, bytes);
                     return true;
@@ -229,8 +272,7 @@ final class RunGossip {
         }
     }
 
-    private WireWriter report(WireWriter out, NodeId peer) {
-        RunLedger known = ledger;
+    private WireWriter report(WireWriter out, NodeId peer, RunLedger known) {
         int parts = known.entries().size() / OTHERS_TOLD + 1;
         int part = ticks.get() % parts;
         out.uuid(views.clusterId().orElse(NO_CLUSTER)).int64(epoch());
@@ -238,6 +280,7 @@ final class RunGossip {
                         || node.equals(rpc.self())
                         || progress.forgotten()
                         || Math.floorMod(node.hashCode(), parts) == part)
+                .change(peer, Progress::asQuestion)
                 .write(out);
     }
 
@@ -245,19 +288,26 @@ final class RunGossip {
         return views.ownership().map(known -> known.newest().epoch()).orElse(0L);
     }
 
+    private boolean isOfThisCluster(Report told) {
+        return views.clusterId().equals(Optional.of(told.clusterId()));
+    }
+
     private void hear(NodeId peer, Report told) {
-        if (views.clusterId().equals(Optional.of(told.clusterId()))) {
+        if (isOfThisCluster(told)) {
             // A sender with an old view may be a twin that has yet to learn where its original is.
             boolean isCurrent = told.epoch() >= epoch();
             learn(told.ledger().filter((node, progress) -> isCurrent || !node.equals(peer)));
         }
+    }
+
+    private void noteCompared(NodeId peer) {
         if (compared.add(peer)) {
             // Transactions keep their order. So whatever this node stores with that peer comes after the peer's run.
             var unused = storeLedger();
         }
     }
 
-    /** The only method that changes the ledger. */
+    /** The only method that adds to the ledger. */
     private void learn(RunLedger told) {
         Optional<Ownership> known = views.ownership();
         if (known.isEmpty()) {
@@ -277,6 +327,8 @@ final class RunGossip {
         if (tellsOwnMarks && since > 0) {
             next = next.merge(RunLedger.of(rpc.self(), new Progress(since, run.latestMarks(RUNS_TOLD), false)));
         }
+        // This node has checked each mark of itself on arrival.
+        next = next.change(rpc.self(), own -> own.withUnchecked(List.of()));
         ledger = next.filter((node, progress) -> since(known.get(), node)
                 .map(present -> progress.since() >= present)
                 .orElse(node.equals(rpc.self())));

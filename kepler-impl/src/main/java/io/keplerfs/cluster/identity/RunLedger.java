@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.identity;
 
+import java.util.function.UnaryOperator;
 import com.google.common.collect.ImmutableSortedMap;
 import com.google.common.collect.Maps;
 import io.keplerfs.base.wire.WireReader;
@@ -20,7 +21,8 @@ import java.util.function.Predicate;
  * docs/internals/protocol.md#members-that-have-forgotten.
  *
  * <pre>
- * list of ( uuid node | progress )
+ * told     list of ( uuid node | progress )
+ * stored   the same | [ for each entry: list of unchecked marks ]
  * </pre>
  */
 record RunLedger(SortedMap<NodeId, Progress> entries) {
@@ -65,6 +67,19 @@ record RunLedger(SortedMap<NodeId, Progress> entries) {
                 .orElse(this);
     }
 
+    /** Whether a node has yet to confirm one of its old marks. */
+    boolean hasUnchecked(NodeId node) {
+        Progress known = entries.get(node);
+        return known != null && !known.unchecked().isEmpty();
+    }
+
+    /** Changes the entry of a node, if there is one. */
+    RunLedger change(NodeId node, UnaryOperator<Progress> change) {
+        SortedMap<NodeId, Progress> changed = new TreeMap<>(entries);
+        changed.computeIfPresent(node, (same, progress) -> change.apply(progress));
+        return new RunLedger(changed);
+    }
+
     RunLedger filter(BiPredicate<NodeId, Progress> kept) {
         return new RunLedger(Maps.filterEntries(entries, entry -> kept.test(entry.getKey(), entry.getValue())));
     }
@@ -73,6 +88,20 @@ record RunLedger(SortedMap<NodeId, Progress> entries) {
         return out.list(
                 List.copyOf(entries.entrySet()),
                 (writer, entry) -> entry.getValue().write(writer.node(entry.getKey())));
+    }
+
+    WireWriter writeStored(WireWriter out) {
+        write(out);
+        entries.values().forEach(progress -> out.list(progress.unchecked(), (writer, mark) -> mark.write(writer)));
+        return out;
+    }
+
+    static RunLedger readStored(WireReader in) {
+        SortedMap<NodeId, Progress> entries = new TreeMap<>(read(in).entries);
+        if (in.remaining() > 0) {
+            entries.replaceAll((node, progress) -> progress.withUnchecked(in.list(Run.Mark::read)));
+        }
+        return new RunLedger(entries);
     }
 
     static RunLedger read(WireReader in) {

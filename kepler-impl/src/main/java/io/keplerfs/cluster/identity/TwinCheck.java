@@ -28,10 +28,25 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node does not answer its own id while it waits for such an answer itself. So it is not its own twin under another name of its
  * host, and two processes never both give way.
+ *
+ * <p>A call that fails at once shows that nobody is there. One that <em>stalls</em> shows nothing, because either process may have been
+ * paused, so it is repeated.
  */
 final class TwinCheck {
-    /** Enough for the first TLS handshake of a process. A start takes so long only if an old address swallows packets. */
+    /** Enough for the first TLS handshake of a process. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** A refusal is faster. The transport gives a connection up after a second. */
+    private static final Duration STALL = Duration.ofMillis(900);
+    /**
+     * Stalled calls until this node goes on without an answer: 10 s at an address that swallows packets, and 26 s beside a frozen
+     * process. The members declare an original dead that is silent for so long. A node that has moved must not wait for ever.
+     */
+    private static final int MOST_STALLS = 8;
+    /** The same for the question to the members, whose machines may all be off. */
+    private static final int MOST_STALLS_OF_MEMBERS = 3;
+    /** Longer than the transport repeats its last failure without a new attempt. */
+    private static final Duration BETWEEN_CALLS = Duration.ofMillis(250);
 
     private static final Duration AGAIN_AFTER = Duration.ofSeconds(1);
     /** Members that a starting node asks for the newest view. One answer is enough. */
@@ -83,7 +98,7 @@ final class TwinCheck {
         views.ownership().ifPresent(stored -> {
             calls.add(callOnce(advertised));
             calls.add(callOnce(stored));
-            calls.add(newest(stored).thenCompose(this::callOnce));
+            calls.add(newest(stored, 1).thenCompose(this::callOnce));
         });
         CompletableFuture<Void> first = checked;
         loop.when(CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)), (done, failure) -> {
@@ -94,18 +109,31 @@ final class TwinCheck {
     }
 
     /** The ownership of the first member that answers. Completes on the loop. */
-    private CompletableFuture<Ownership> newest(Ownership stored) {
+    private CompletableFuture<Ownership> newest(Ownership stored, int attempt) {
+        long beganNanos = loop.nanoTime();
+        return askMembers(stored)
+                .thenCompose(told -> told.isEmpty() && hasStalled(beganNanos) && attempt < MOST_STALLS_OF_MEMBERS
+                        ? loop.elapsed(BETWEEN_CALLS).thenCompose(later -> newest(stored, attempt + 1))
+                        : CompletableFuture.completedFuture(told.orElse(stored)));
+    }
+
+    private boolean hasStalled(long beganNanos) {
+        return loop.nanoTime() - beganNanos >= STALL.toNanos();
+    }
+
+    /** Empty if none answers. */
+    private CompletableFuture<Optional<Ownership>> askMembers(Ownership stored) {
         List<NodeId> asked = stored.newest().ids().stream()
                 .filter(node -> !node.equals(self))
                 .limit(ASKED)
                 .toList();
-        CompletableFuture<Ownership> told = new CompletableFuture<>();
+        CompletableFuture<Optional<Ownership>> told = new CompletableFuture<>();
         Futures.all(
                         asked,
                         node -> views.newerAt(node, TIMEOUT)
-                                .thenApply(newer -> told.complete(newer.orElse(stored)))
+                                .thenApply(newer -> told.complete(Optional.of(newer.orElse(stored))))
                                 .exceptionally(silent -> false))
-                .whenComplete((all, failure) -> told.complete(stored));
+                .whenComplete((all, failure) -> told.complete(Optional.empty()));
         return loop.onLoop(told);
     }
 
@@ -152,7 +180,28 @@ final class TwinCheck {
     }
 
     private CompletableFuture<Void> callOnce(Peer there) {
-        return called.add(there) ? call(there) : CompletableFuture.completedFuture(null);
+        return called.add(there) ? insist(there, 0, false) : CompletableFuture.completedFuture(null);
+    }
+
+    /** @param followsStall whether the last call has stalled. Its connection may still be failing, so one refusal is not enough */
+    private CompletableFuture<Void> insist(Peer there, int stallsBefore, boolean followsStall) {
+        long beganNanos = loop.nanoTime();
+        return call(there).thenCompose(ended -> {
+            boolean stalled = hasStalled(beganNanos);
+            int stalls = stallsBefore + (stalled ? 1 : 0);
+            if (verdict.isPresent() || (!stalled && !followsStall)) {
+                return CompletableFuture.completedFuture(null);
+            } else if (stalls < MOST_STALLS) {
+                return loop.elapsed(BETWEEN_CALLS).thenCompose(later -> insist(there, stalls, stalled));
+            }
+            log.warn(
+                    "this node cannot tell whether another process has its id: {} calls to {}:{} were neither answered nor "
+                            + "refused. It goes on as a node that has moved. If the original still runs there, stop one of the two",
+                    stalls,
+                    there.host(),
+                    there.transferPort());
+            return CompletableFuture.completedFuture(null);
+        });
     }
 
     private CompletableFuture<Void> call(Peer there) {

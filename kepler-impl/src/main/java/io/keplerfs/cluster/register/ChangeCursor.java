@@ -1,5 +1,7 @@
 package io.keplerfs.cluster.register;
 
+import com.google.common.collect.Maps;
+import java.util.function.ToLongFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.InvalidRequestException;
@@ -63,20 +65,26 @@ public record ChangeCursor(UUID cluster, long stage, long complete, List<Long> p
      * Returns the cursor for the owners of a stage. If registers have moved, each owner is read from the lowest position. A moved
      * register keeps its stamp, so one that was not read is above that position. Later writes have later stamps.
      *
-     * <p>If no marked owner is left, nobody can tell of a restore, after which stamps may be lower. Then all is read again.
+     * <p>Only the marks of <em>witnesses</em> stay: owners that have been members ever since. A node that has joined again got its
+     * registers from the others, so what its own disk has lost says nothing about the cluster.
+     *
+     * @param joinedEpoch tells when the membership of an owner began
      */
-    ChangeCursor in(long now, List<NodeId> owners) {
+    ChangeCursor in(long now, List<NodeId> owners, ToLongFunction<NodeId> joinedEpoch) {
         if (now == stage && owners.size() == positions.size()) {
             return this;
         }
-        boolean isUnchecked = !marks.isEmpty() && Collections.disjoint(marks.keySet(), owners);
+        long newestEpoch = (stage + 1) / 2;
+        Map<NodeId, Run.Mark> witnessed =
+                Maps.filterKeys(marks, owner -> owners.contains(owner) && joinedEpoch.applyAsLong(owner) <= newestEpoch);
         long lowest = positions.stream().reduce(complete - CLOCK_MARGIN, Math::min);
         return new ChangeCursor(
-                cluster,
-                now,
-                complete,
-                Collections.nCopies(owners.size(), isUnchecked ? 0 : Math.max(0, lowest)),
-                marks);
+                cluster, now, complete, Collections.nCopies(owners.size(), Math.max(0, lowest)), witnessed);
+    }
+
+    /** Reads every file again. */
+    ChangeCursor rewound() {
+        return new ChangeCursor(cluster, stage, complete, Collections.nCopies(positions.size(), 0L), marks);
     }
 
     /** Skips what each owner has stamped more than a minute before {@link #complete}. */

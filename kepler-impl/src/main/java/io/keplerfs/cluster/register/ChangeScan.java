@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import java.util.Objects;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
@@ -21,7 +22,7 @@ import java.util.stream.IntStream;
  * the owners of each shard answers, because every write that has happened is on one of them. Confined to the loop.
  */
 final class ChangeScan {
-    /** One restored owner proves a restore. A few marks outlast replaced disks, and keep the cursor short. */
+    /** A few marks outlast replaced disks, and keep the cursor short. */
     private static final int MOST_MARKS = 5;
 
     private final AcceptorClient acceptors;
@@ -81,9 +82,12 @@ final class ChangeScan {
         private final long began =
                 StampedRegister.stampAt(acceptors.loop().time().millis());
         private final ChangeCursor cursor;
+        /** Whether an owner can be asked about a mark of the cursor. */
+        private final boolean hasWitness;
+
         private final Map<NodeId, Stamped> answers = new HashMap<>();
         private int waiting;
-        private String problem = "";
+        private String problem = "too few owners answer";
 
         Attempt(List<OwnerSets> shards) {
             this.shards = shards;
@@ -93,8 +97,11 @@ final class ChangeScan {
                     .sorted()
                     .toList();
             OwnerSets any = shards.get(0);
-            cursor = given.orElseGet(() -> ChangeCursor.beginning(any.cluster(), began))
-                    .in(any.stage(), owners);
+            ChangeCursor before = given.orElseGet(() -> ChangeCursor.beginning(any.cluster(), began));
+            ChangeCursor moved = before.in(any.stage(), owners, acceptors.ownerLookup()::joinedEpoch);
+            hasWitness = moved.marks().keySet().stream().anyMatch(acceptors::reachable);
+            // Without a witness nobody can tell of a restore, after which stamps may be lower.
+            cursor = hasWitness || before.marks().isEmpty() ? moved : moved.rewound();
         }
 
         void ask() {
@@ -141,8 +148,35 @@ final class ChangeScan {
             return marks;
         }
 
+        /**
+         * Says why the answers do not tell whether the cluster was restored. If only some witnesses have gone back, a silent owner may
+         * know that of them. They then heal, and the cluster has lost nothing.
+         */
+        private Optional<String> whyUndecided() {
+            List<Stamped> witnesses = cursor.marks().keySet().stream()
+                    .map(answers::get)
+                    .filter(Objects::nonNull)
+                    .toList();
+            long restored = witnesses.stream().filter(Stamped::isRestored).count();
+            if (hasWitness && witnesses.isEmpty()) {
+                return Optional.of("no owner answers that can tell whether the cluster was restored since the cursor");
+            } else if (restored == 0 || restored == witnesses.size()) {
+                return Optional.empty();
+            }
+            return owners.stream()
+                    .filter(owner -> !answers.containsKey(owner))
+                    .findFirst()
+                    .map(silent -> "some owners were restored from a backup that is older than the cursor. Whether the cluster has "
+                            + "lost anything is unknown until " + acceptors.nameOf(silent) + " answers or is replaced");
+        }
+
         private void end() {
-            if (shards.stream().allMatch(shard -> shard.isMajority(answers.keySet()))) {
+            // The answer of one owner may have shown that another one has forgotten.
+            answers.keySet().removeIf(acceptors.rpc()::hasForgotten);
+            Optional<String> obstacle = shards.stream().allMatch(shard -> shard.isMajority(answers.keySet()))
+                    ? whyUndecided()
+                    : Optional.of(problem);
+            if (obstacle.isEmpty()) {
                 List<Stamped> pages = owners.stream()
                         .map(owner -> answers.getOrDefault(owner, Stamped.NONE))
                         .toList();
@@ -153,7 +187,7 @@ final class ChangeScan {
                         cursor.cluster(), cursor.stage(), cursor.complete(), cursor.positions(), marks());
                 result.complete(new ChangeBatch(shards.get(0).cluster(), marked, isRestored, began, pages));
             } else if (!acceptors.pause(attempts++, deadline, ChangeScan.this::start)) {
-                fail(problem);
+                fail(obstacle.get());
             }
         }
     }

@@ -22,6 +22,11 @@ public interface OwnerLookup {
      */
     OwnerSets ownersOf(RegisterKey key);
 
+    /** The epoch in which the present membership of a node began, 0 if that is unknown. */
+    default long joinedEpoch(NodeId member) {
+        return 0;
+    }
+
     /** The format level of the cluster. */
     default FormatLevel level() {
         return FormatLevel.OLDEST;

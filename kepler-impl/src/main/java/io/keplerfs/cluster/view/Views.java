@@ -249,6 +249,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                 view.clusterId(), now.stage(), decidable ? List.of(view.ring().voters(Ring.MAX_VOTERS)) : List.of());
     }
 
+    @Override
+    public long joinedEpoch(NodeId member) {
+        return known().flatMap(now -> now.member(member)).map(ViewMember::joinedEpoch).orElse(0L);
+    }
+
     /** Thread-safe. */
     @Override
     public void peerIsAhead(NodeId peer, long stage) {

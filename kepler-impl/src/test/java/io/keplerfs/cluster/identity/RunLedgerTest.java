@@ -32,7 +32,34 @@ class RunLedgerTest {
 
         assertLaterWins(known, report(1, new Mark(1, 11, 6)));
         assertLaterWins(known, report(1, new Mark(1, 11, 5), new Mark(2, 12, 0)));
-        assertLaterWins(known, report(1, new Mark(7, 17, 0), new Mark(8, 18, 0)));
+    }
+
+    @Test
+    void aMarkThatIsTooOldToCompareStaysUntilItsNodeConfirmsIt() {
+        Mark old = new Mark(1, 11, 5);
+        RunLedger later = report(1, new Mark(7, 17, 0), new Mark(8, 18, 0));
+        RunLedger both = report(1, old).merge(later);
+
+        assertThat(both).isEqualTo(later.merge(report(1, old)));
+        assertThat(both.merge(report(1, new Mark(8, 18, 3))).change(A, Progress::asQuestion))
+                .isEqualTo(report(1, old));
+        assertThat(both.change(A, progress -> progress.confirmed(old))).isEqualTo(later);
+        assertThat(RunLedger.readStored(new WireReader(both.writeStored(new WireWriter()).toBytes())))
+                .isEqualTo(both);
+        assertThat(RunLedger.readStored(new WireReader(both.write(new WireWriter()).toBytes())))
+                .as("as a release of level 2 stores it")
+                .isEqualTo(later);
+    }
+
+    @Test
+    void noNewsPushesAnUncheckedMarkOut() {
+        Mark old = new Mark(1, 11, 5);
+        RunLedger known = report(1, old);
+        for (int number = 10; number < 1000; number += 10) {
+            known = known.merge(report(1, new Mark(number, number, 0)));
+        }
+
+        assertThat(known.find(A).orElseThrow().unchecked()).hasSize(Progress.MOST_UNCHECKED).startsWith(old);
     }
 
     @Test

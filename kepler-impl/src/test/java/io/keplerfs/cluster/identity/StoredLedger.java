@@ -21,7 +21,8 @@ public final class StoredLedger {
                             in.uuid();
                             return RunLedger.read(in).find(node);
                         })
-                        .filter(known -> !known.latest().isReachedBy(List.of(copied.get())))
+                        .filter(known -> known.latest().number() >= copied.get().number()
+                                && !known.latest().isReachedBy(List.of(copied.get())))
                         .isPresent();
     }
 }

@@ -1,5 +1,8 @@
 package io.keplerfs.cluster.run;
 
+import java.util.Optional;
+import java.util.stream.LongStream;
+import io.keplerfs.base.wire.WireWriter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.backend.memory.MemoryStore;
@@ -41,25 +44,47 @@ class RunTest {
     void aCopyOfAStoppedStoreDoesNotRepeatTheLaterRuns() {
         Run.begin(store, 11).join();
         MemoryStore copy = copyOf(store);
-        Run.Mark second = Run.begin(store, 12).join().mark();
-        Run.Mark third = Run.begin(store, 13).join().mark();
+        Run.Mark second = Run.begin(store, 12).join().advance().join();
+        Run.Mark third = Run.begin(store, 13).join().advance().join();
 
         Run restored = Run.begin(copy, 14).join();
 
-        assertThat(restored.mark().number()).isEqualTo(second.number());
+        assertThat(restored.advance().join().number()).isEqualTo(second.number());
         assertThat(List.of(second, third)).noneMatch(restored::hasPassed);
     }
 
     @Test
-    void aRunThatIsTooOldToBeRememberedCountsAsPast() {
-        Run run = Run.begin(store, 1).join();
-        for (int id = 2; id <= Run.REMEMBERED + 2; id++) {
-            run = Run.begin(store, id).join();
+    void startsThatTakeNoStepLeaveNoTrace() {
+        Run.Mark last = Run.begin(store, 11).join().advance().join();
+        for (int id = 100; id < 400; id++) {
+            assertThat(Run.begin(store, id).join().latestMarks(4)).containsExactly(last);
         }
+        Run run = Run.begin(store, 12).join();
+        run.advance().join();
 
-        assertThat(run.hasPassed(new Run.Mark(1, 99, 0))).isTrue();
+        assertThat(run.latestMarks(4)).containsExactly(last, new Run.Mark(2, 12, 0));
+    }
+
+    @Test
+    void aRunThatIsTooOldToBeRememberedDoesNotCountAsPast() {
+        List<Run.Mark> runs = LongStream.rangeClosed(1, Run.REMEMBERED)
+                .mapToObj(number -> new Run.Mark(number, number, 0))
+                .toList();
+        Run.Mark latest = new Run.Mark(Run.REMEMBERED + 1, 0, 0);
+        store.write(tables -> {
+                    tables.putSetting("earlier runs", new WireWriter().list(runs, (out, mark) -> mark.write(out)).toBytes());
+                    WireWriter out = new WireWriter();
+                    latest.write(out);
+                    tables.putSetting("run", out.toBytes());
+                    return true;
+                })
+                .join();
+
+        Run run = Run.begin(store, 7).join();
+
+        assertThat(run.hasPassed(runs.get(0))).isFalse();
         assertThat(run.hasPassed(new Run.Mark(2, 99, 0))).isFalse();
-        assertThat(run.hasPassed(new Run.Mark(2, 2, 0))).isTrue();
+        assertThat(List.of(runs.get(1), latest)).allMatch(run::hasPassed);
     }
 
     private static MemoryStore newStore() {
@@ -69,9 +94,9 @@ class RunTest {
     private static MemoryStore copyOf(MemoryStore original) {
         MemoryStore copy = newStore();
         for (String name : List.of("run", "earlier runs")) {
-            byte[] value = original.read(tables -> tables.setting(name)).join().orElseThrow();
+            Optional<byte[]> value = original.read(tables -> tables.setting(name)).join();
             copy.write(tables -> {
-                        tables.putSetting(name, value);
+                        value.ifPresent(bytes -> tables.putSetting(name, bytes));
                         return true;
                     })
                     .join();
