@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.identity;
 
+import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Store;
@@ -10,6 +11,19 @@ import java.util.Optional;
 /** Shows simulations what a disk knows of the runs of another node. */
 public final class StoredLedger {
     private StoredLedger() {}
+
+    /** Replaces the durable ledger of a disk by that of another one. */
+    public static void copy(DiskTables from, DiskTables to) {
+        byte[] ledger = from.read(tables -> tables.setting("ledger")).orElseThrow();
+        DiskTables.Changes changes = new DiskTables.Changes(0);
+        to.change(
+                tables -> {
+                    tables.putSetting("ledger", ledger);
+                    return true;
+                },
+                changes);
+        to.persist(changes);
+    }
 
     /** Whether the witness has stored a mark of the node that the copy of its disk lacks. */
     public static boolean knowsMore(Store.Snapshot witness, NodeId node, Store.Snapshot copy) {

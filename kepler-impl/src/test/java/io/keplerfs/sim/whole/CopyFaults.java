@@ -1,5 +1,7 @@
 package io.keplerfs.sim.whole;
 
+import java.util.SplittableRandom;
+import java.util.List;
 import io.keplerfs.cluster.identity.StoredLedger;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.ViewMember;
@@ -18,13 +20,15 @@ final class CopyFaults {
     private static final Duration TWIN_RUNS = Duration.ofSeconds(10);
 
     private final WholeSimulation world;
+    private final SplittableRandom random;
     private final Predicate<WholeNode> mayLoseDisk;
     private int nextMachine = 100;
     private @Nullable WholeNode restored;
     private long restoredSince;
 
-    CopyFaults(WholeSimulation world, Predicate<WholeNode> mayLoseDisk) {
+    CopyFaults(WholeSimulation world, SplittableRandom random, Predicate<WholeNode> mayLoseDisk) {
         this.world = world;
+        this.random = random;
         this.mayLoseDisk = mayLoseDisk;
     }
 
@@ -40,19 +44,24 @@ final class CopyFaults {
         if (world.isOver() || node.destroyed) {
             return;
         }
-        boolean known = world.members().stream()
-                .filter(other -> other != node)
-                .allMatch(other -> other.onDisk(
-                        tables -> snapshot.tables.read(copy -> StoredLedger.knowsMore(tables, node.id(), copy))));
-        if (known && mayLoseDisk.test(node)) {
+        if (allKnowMore(world.members(), node, snapshot) && mayLoseDisk.test(node)) {
             world.faults().count("snapshots put back");
             world.trace().note("restore " + node.name());
             restored = node;
             restoredSince = memberSince(node);
+            node.spoilStarts(random);
             world.restore(node, snapshot);
         } else {
             world.loop().after(TRY_AGAIN, () -> restore(node, snapshot));
         }
+    }
+
+    /** Whether all other members have stored a mark of the node that the snapshot lacks. */
+    static boolean allKnowMore(List<WholeNode> members, WholeNode node, DiskContent snapshot) {
+        return members.stream()
+                .filter(other -> other != node)
+                .allMatch(other -> other.onDisk(
+                        tables -> snapshot.tables.read(copy -> StoredLedger.knowsMore(tables, node.id(), copy))));
     }
 
     /** The node that was restored and has not become a new member yet. */
@@ -60,7 +69,7 @@ final class CopyFaults {
         return Optional.ofNullable(restored).filter(node -> !node.destroyed && memberSince(node) <= restoredSince);
     }
 
-    private static long memberSince(WholeNode node) {
+    static long memberSince(WholeNode node) {
         return Optional.ofNullable(node.ownership())
                 .map(Ownership::current)
                 .flatMap(view -> view.member(node.id()))

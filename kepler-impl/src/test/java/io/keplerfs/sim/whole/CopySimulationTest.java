@@ -1,5 +1,7 @@
 package io.keplerfs.sim.whole;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Figure;
@@ -46,9 +48,10 @@ class CopySimulationTest {
         assertThat(violations).isEmpty();
     }
 
-    @Test
-    void aRestoreThatIsNotNoticedIsFound() {
-        List<String> violations = Patch.named("restore-is-not-noticed").plant().call(() -> {
+    @ParameterizedTest
+    @ValueSource(strings = {"restore-is-not-noticed", "old-marks-are-dropped"})
+    void aRestoreThatIsNotNoticedIsFound(String bug) {
+        List<String> violations = Patch.named(bug).plant().call(() -> {
             List<String> found = List.of();
             for (long seed = 0; seed < SEEDS_TO_FIND_A_BUG && found.isEmpty(); seed++) {
                 found = run(seed, new TreeMap<>());

@@ -1,5 +1,10 @@
 package io.keplerfs.sim.whole;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
+import java.util.Optional;
+import io.keplerfs.cluster.identity.StoredLedger;
 import static io.keplerfs.sim.whole.ClustersApart.MISSING;
 import static io.keplerfs.sim.whole.ClustersApart.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -174,6 +179,171 @@ class CopyStoriesTest {
         assertServesNothing(a, "put back to an earlier state");
         assertThat(health(c))
                 .startsWith("no answer from n2; put back to an earlier state, and not healed yet: n1. Start n2.");
+    }
+
+    /** Only a and b have the write. Then a is put back, and meets only c, which knows that a had come further. */
+    private String readAfterBadStarts(int failing, int brief) {
+        DiskContent snapshot = snapshotOf(a);
+        write(a, "old");
+        c.crash();
+        write(a, "new");
+        b.crash();
+        a.failingStarts = failing;
+        a.shortStarts = brief;
+        restore(a, snapshot);
+        cut(a, c);
+        start(c);
+        world.pass(MOMENT);
+        world.meet();
+        world.pass(MOMENT);
+        return tryRead(c, "new");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"300, 0", "0, 4", "0, 300"})
+    void noNumberOfBadStartsHidesARestore(int failing, int brief) {
+        long since = memberSince(a);
+
+        assertThat(readAfterBadStarts(failing, brief)).contains("UnavailableException");
+
+        start(b);
+        awaitHealed(a, since);
+        assertThat(world.read(a, "new")).isEqualTo(LARGE + "new");
+    }
+
+    @Test
+    void aMemberKeepsItsProofWhenAThirdOneTellsOfMuchLaterRuns() {
+        b.crash();
+        DiskContent snapshot = snapshotOf(a);
+        write(a, "old");
+        c.crash();
+        a.shortStarts = 10;
+        restore(a, snapshot);
+        start(b);
+        world.pass(MOMENT);
+        a.crash();
+        start(c);
+        world.pass(MOMENT);
+        b.crash();
+        c.crash();
+        start(c);
+
+        start(a);
+        world.pass(MOMENT);
+
+        assertServesNothing(a, "put back to an earlier state");
+    }
+
+    @Test
+    void manyRestartsWhileAMemberIsAwayLookLikeNoRestore() {
+        write(a, "old");
+        long epoch = a.ownership().newest().epoch();
+        c.crash();
+        for (WholeNode node : List.of(a, b)) {
+            node.shortStarts = 300;
+            node.crash();
+            start(node);
+            write(node, "new");
+        }
+
+        start(c);
+        world.pass(MOMENT);
+        b.crash();
+
+        assertThat(world.read(c, "new")).isEqualTo(LARGE + "new");
+        assertThat(a.ownership().newest().epoch()).isEqualTo(epoch);
+    }
+
+    private ChangePage pageAfter(WholeNode through, Optional<String> cursor) {
+        return world.await(files(through).changePageAsync(cursor));
+    }
+
+    @Test
+    void aCursorOutlivesNodesThatHealOneAfterAnother() {
+        List<DiskContent> backup = world.nodes.stream().map(CopyStoriesTest::snapshotOf).toList();
+        write(a, "old");
+        Optional<String> cursor = Optional.of(pageAfter(a, Optional.empty()).cursor());
+
+        for (WholeNode node : world.nodes) {
+            write(node, node.name());
+            long since = memberSince(node);
+            restore(node, backup.get(world.nodes.indexOf(node)));
+            world.until(() -> memberSince(node) > since);
+            world.awaitOne(world.nodes);
+
+            assertThat(pageAfter(b, cursor).changes()).extracting(Change::key).contains(node.name());
+        }
+    }
+
+    @Test
+    void aCursorEndsWithTheClusterEvenIfANodeHasHealedSince() {
+        DiskContent older = snapshotOf(a);
+        write(a, "old");
+        List<DiskContent> backup = List.of(older, snapshotOf(b), snapshotOf(c));
+        write(a, "new");
+        Optional<String> cursor = Optional.of(pageAfter(a, Optional.empty()).cursor());
+        long since = memberSince(a);
+
+        restoreAll(backup);
+        awaitHealed(a, since);
+
+        assertThatThrownBy(() -> pageAfter(a, cursor))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageContaining("restored from a backup");
+    }
+
+    @Test
+    void aCursorWaitsForTheOwnerThatKnowsOfARestoredNode() {
+        c.crash();
+        DiskContent snapshot = snapshotOf(a);
+        write(a, "old");
+        String beforeReturn = pageAfter(a, Optional.empty()).cursor();
+        cut(c, a, b);
+        start(c);
+        DiskContent unaware = snapshotOf(c);
+        world.meet();
+        world.pass(MOMENT);
+        Optional<String> cursor = Optional.of(pageAfter(a, Optional.of(beforeReturn)).cursor());
+        long since = memberSince(a);
+        world.nodes.forEach(WholeNode::crash);
+        // Only what c knows of the runs of the others goes back.
+        StoredLedger.copy(unaware.tables, c.diskContent.tables);
+        restore(a, snapshot);
+        start(c);
+        world.pass(MOMENT);
+
+        assertThatThrownBy(() -> pageAfter(c, cursor))
+                .hasCauseInstanceOf(UnavailableException.class)
+                .hasMessageContaining("unknown until n2 answers");
+
+        start(b);
+        awaitHealed(a, since);
+        write(a, "new");
+        assertThat(pageAfter(c, cursor).changes()).extracting(Change::key).contains("new");
+    }
+
+    private boolean twinGoesOnWhileItsOriginalIsPaused(int seconds) {
+        WholeNode twin = a.copyTo(7);
+        boolean[] wentOn = {false};
+        twin.goesOnAlone = () -> wentOn[0] = true;
+        a.life().pause(Duration.ofSeconds(seconds));
+        twin.start();
+        world.until(twin::isServing);
+        return wentOn[0];
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, false", "20, false", "600, true"})
+    void aTwinWaitsForAnOriginalThatStallsButNotForEver(int seconds, boolean goesOn) {
+        assertThat(twinGoesOnWhileItsOriginalIsPaused(seconds)).isEqualTo(goesOn);
+    }
+
+    @Test
+    void aPlantedBugLetsTheTwinOfAStalledOriginalIn() {
+        assertThat(Patch.named("stall-counts-as-absent")
+                        .plant()
+                        .<Boolean>call(() -> new CopyStoriesTest().twinGoesOnWhileItsOriginalIsPaused(4)))
+                .isTrue();
     }
 
     @Test

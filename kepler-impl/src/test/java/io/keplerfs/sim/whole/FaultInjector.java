@@ -25,6 +25,8 @@ final class FaultInjector {
     enum Kind {
         CRASH,
         QUICK_RESTART,
+        /** Crashes a node, whose next starts fail or are short. */
+        FAILED_STARTS,
         /** Cuts the power of every node at the moment when a write is acknowledged. */
         POWER_CUT,
         /** Crashes the node that acknowledges the next write, at that moment. */
@@ -75,7 +77,7 @@ final class FaultInjector {
     FaultInjector(WholeSimulation world) {
         this.world = world;
         this.random = world.loop().fork();
-        this.copies = new CopyFaults(world, this::mayLoseDisk);
+        this.copies = new CopyFaults(world, random, this::mayLoseDisk);
         if (random.nextBoolean()) {
             kinds.removeIf(kind -> random.nextBoolean());
         }
@@ -143,6 +145,10 @@ final class FaultInjector {
         boolean injected = switch (kind) {
             case CRASH -> crash(node, random.nextLong(500, 30_000));
             case QUICK_RESTART -> crash(node, 1);
+            case FAILED_STARTS -> {
+                node.spoilStarts(random);
+                yield crash(node, random.nextLong(1, 5_000));
+            }
             case POWER_CUT, DEATH_AT_ACK -> atNextAck(kind);
             case PAUSE -> pause(node);
             case PARTITION -> partition(node, false);

@@ -48,6 +48,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>At rest, the receiver has had each newest version. Each copy equals its file, unless a write of it was broken off.
  *   <li>After one comparison, both sides are equal.
+ *   <li>Single nodes of the source are put back to snapshots and heal, one after another. Both followers go on.
  *   <li>Then the source is put back to a snapshot, or made anew. The target keeps every file.
  * </ol>
  */
@@ -86,6 +87,7 @@ final class MirrorSimulation implements FaultySite.Faults {
     final Map<String, Long> counts = new TreeMap<>();
 
     private boolean hasFaults;
+    private boolean targetsAreDown;
     private long pausedUntilNanos;
     private long calmUntilNanos;
     private int writes;
@@ -117,6 +119,9 @@ final class MirrorSimulation implements FaultySite.Faults {
             expect("no event", this::versionsWithoutEvent);
             skipAWeek();
             expect("after a comparison", () -> differences(List.of()));
+            if (violations.isEmpty()) {
+                healSingleNodes();
+            }
             if (violations.isEmpty()) {
                 goBack(isMadeAnew ? empty : snapshot());
             }
@@ -200,7 +205,7 @@ final class MirrorSimulation implements FaultySite.Faults {
     @Override
     public void onTheWay() throws IOException {
         threads.sleep(Duration.ofMillis(random.nextInt(40)));
-        if (hasFaults && random.nextInt(60) == 0) {
+        if (targetsAreDown || (hasFaults && random.nextInt(60) == 0)) {
             count("failures of a target", 1);
             throw new UnavailableException("the target has failed");
         }
@@ -272,6 +277,40 @@ final class MirrorSimulation implements FaultySite.Faults {
             return upload.complete(PutOptions.defaults());
         }
         return bucket.put(key, content);
+    }
+
+    /** A follower whose target is down reads no page, so it misses the view that lacks the node. */
+    private void healSingleNodes() {
+        long stops = count("stops", 0);
+        int first = random.nextInt(source.size());
+        for (int left = random.nextInt(source.size()); left >= 0; left--) {
+            WholeNode node = source.get((first + left) % source.size());
+            DiskContent snapshot = snapshot().get(source.indexOf(node));
+            putNewFile();
+            apart.pass(Duration.ofSeconds(3));
+            targetsAreDown = random.nextInt(4) > 0;
+            putNewFile();
+            apart.until(() -> CopyFaults.allKnowMore(source, node, snapshot));
+            long since = CopyFaults.memberSince(node);
+            node.crash();
+            node.diskContent.restore(snapshot);
+            node.spoilStarts(random);
+            node.start();
+            apart.until(() -> CopyFaults.memberSince(node) > since);
+            count("single nodes healed", 1);
+        }
+        targetsAreDown = false;
+        putNewFile();
+        expect("after single nodes have healed", () -> differences(List.of()));
+        expect("after single nodes have healed, no event", this::versionsWithoutEvent);
+        if (count("stops", 0) > stops) {
+            violations.add("after single nodes have healed, the mirror has stopped");
+        }
+    }
+
+    private void putNewFile() {
+        String key = "beside-snapshot-" + ++writes;
+        insist(source, cluster -> cluster.bucket(BUCKET).put(key, key.getBytes(UTF_8)));
     }
 
     /** Writes more, and puts every node of the source back. Its mirror must not take the newer files from the target. */

@@ -47,6 +47,7 @@ class MirrorSimulationTest {
             value = {
                 "CURSOR_BEFORE_DELIVERY; 5; at rest|no event",
                 "NO_SECOND_READ; 5; at rest",
+                "HEALED_NODE_IS_A_WITNESS; 0; after single nodes have healed",
                 "IGNORE_CLAIM; 0; the backup has lost",
                 "IGNORE_MARKS; 1; the backup has lost .* put back"
             })

@@ -1,5 +1,6 @@
 package io.keplerfs.sim.whole;
 
+import java.util.SplittableRandom;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.Listeners;
@@ -79,6 +80,11 @@ final class WholeNode {
     BooleanSupplier goesOnAlone = () -> true;
     /** Wraps the store at the next start. */
     UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
+
+    /** So many of the next starts end before the node listens, as if its port were taken. Each is repeated at once. */
+    int failingStarts;
+    /** So many starts after those crash when their run has entered the store, and before a member hears of it. */
+    int shortStarts;
 
     private SimProcess life;
     private @Nullable SimDisk disk;
@@ -164,7 +170,15 @@ final class WholeNode {
         CompletableFuture<Run> begun = Run.begin(store, fresh.random().nextLong());
         HybridClock.open(fresh, store, id)
                 .thenCombine(store.write(NodeParts::nextIncarnation), (clock, incarnation) -> {
-                    run(fresh, store, clock, begun.join(), incarnation);
+                    if (failingStarts > 0) {
+                        failingStarts--;
+                        startAgain("failed starts");
+                    } else if (shortStarts > 0) {
+                        shortStarts--;
+                        begun.join().advance().thenRun(() -> startAgain("short starts"));
+                    } else {
+                        run(fresh, store, clock, begun.join(), incarnation);
+                    }
                     return true;
                 });
     }
@@ -263,6 +277,18 @@ final class WholeNode {
                 disk.crash();
             }
         }
+    }
+
+    /** Lets some of the next starts fail or crash, often more than a report of a node has runs. */
+    void spoilStarts(SplittableRandom random) {
+        failingStarts = random.nextInt(12);
+        shortStarts = random.nextInt(12);
+    }
+
+    private void startAgain(String fault) {
+        world.faults().count(fault);
+        crash();
+        start();
     }
 
     /** Sets its wall clock this far ahead of the true time. */
