@@ -15,8 +15,9 @@ import java.util.Optional;
  * @param doneBytes bytes that this round has done
  * @param totalBytes bytes of this round as far as the node knows, at least {@code doneBytes}
  * @param bytesPerSecond measured rate, 0 while it is unknown
- * @param found missing or damaged copies found in this round, repaired or not
- * @param lastFinished end of the previous round. Empty if no round has ended since the node started
+ * @param found missing or damaged copies found in this round, repaired or not, and what the scrub could not check
+ * @param lastFinished end of the previous round, for anti-entropy of the last one that has reached every other owner.
+ *     Empty if no round has ended since the node started
  */
 public record JobProgress(
         RepairJob job,

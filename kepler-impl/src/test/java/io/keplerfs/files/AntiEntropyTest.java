@@ -17,7 +17,9 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
@@ -258,5 +260,20 @@ class AntiEntropyTest {
         assertThat(after.job()).isEqualTo(RepairJob.ANTI_ENTROPY);
         assertThat(after.state()).isEqualTo(JobProgress.State.WAITING);
         assertThat(after.lastFinished()).isPresent();
+    }
+
+    @Test
+    void aRoundWithoutOneOwnerDoesNotCountAsFinished() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        cluster.pass(A_ROUND);
+        cluster.node(3).crash();
+        cluster.pass(A_ROUND.multipliedBy(2));
+        Optional<Instant> withAll = cluster.node(1).antiEntropy.progress().lastFinished();
+
+        cluster.pass(A_ROUND.multipliedBy(2));
+
+        assertThat(cluster.node(1).antiEntropy.progress().lastFinished())
+                .isPresent()
+                .isEqualTo(withAll);
     }
 }

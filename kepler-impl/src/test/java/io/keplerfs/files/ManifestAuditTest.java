@@ -90,7 +90,11 @@ class ManifestAuditTest {
     }
 
     private static List<String> warningsOf(Runnable story) {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.repair.VersionAudit");
+        return warningsOf("VersionAudit", story);
+    }
+
+    private static List<String> warningsOf(String className, Runnable story) {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.repair." + className);
         ListAppender<ILoggingEvent> heard = new ListAppender<>();
         heard.start();
         logger.addAppender(heard);
@@ -214,6 +218,20 @@ class ManifestAuditTest {
                     cluster.pass(Duration.ofMinutes(1));
                 }))
                 .isEmpty();
+    }
+
+    @Test
+    void aChunkWhoseOwnerIsSilentIsCalledUnchecked() {
+        VirtualCluster cluster = withFile(content(1));
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.AUDIT && !to.equals(from) ? Courier.LOST : 0);
+
+        assertThat(warningsOf("ManifestAudit", () -> {
+                    cluster.nodes.forEach(node -> node.process.execute(node.audit::startNow));
+                    cluster.pass(Duration.ofMinutes(1));
+                }))
+                .singleElement()
+                .asString()
+                .contains(chunks(content(1)).size() + " chunks could not be checked on every owner");
     }
 
     @Test

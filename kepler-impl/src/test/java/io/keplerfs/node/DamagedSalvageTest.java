@@ -9,12 +9,14 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -109,6 +111,28 @@ class DamagedSalvageTest {
             }
         }
         return found;
+    }
+
+    @Test
+    @Tag("long")
+    void sourcesOfTooFewNodesDoNotPassAsComplete() throws IOException {
+        List<Path> nodes = Stream.of("a", "b", "c", "d").map(home::resolve).toList();
+        new DiskCluster(nodes, RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1))).close();
+
+        try (Salvage one = Salvage.open(nodes.subList(0, 1))) {
+            assertThat(one.summary().unreadable())
+                    .singleElement()
+                    .asString()
+                    .contains("only other nodes had", "had 4 nodes");
+        }
+        try (Salvage two = Salvage.open(nodes.subList(0, 2))) {
+            assertThat(two.summary().unreadable()).isEmpty();
+            assertThat(two.summary().sources().get(0).notes()).anyMatch(note -> note.contains("have missed"));
+        }
+        try (Salvage three = Salvage.open(nodes.subList(0, 3))) {
+            assertThat(three.summary().unreadable()).isEmpty();
+            assertThat(three.summary().sources().get(0).notes()).noneMatch(note -> note.contains("have missed"));
+        }
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,14 +100,19 @@ final class BackupWriter {
         try {
             // Private before it has content, because it will hold the cluster secrets.
             PrivateFiles.create(unfinished);
-            MetadataBackup backup = copyWithValues(unfinished, file);
+            Copy copy = copyWithValues(unfinished, file);
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
 
             disk.rename(unfinished, file);
             disk.forceDirectory(parent(file));
-            return backup;
+            if (copy.damagedRegisters() > 0) {
+                throw new IOException(file + " was written, but lacks " + copy.damagedRegisters()
+                        + " records that are damaged on this node. Keep the older backups, and make another one on another node, "
+                        + "or here after the repair");
+            }
+            return copy.backup();
         } finally {
             Files.deleteIfExists(unfinished);
         }
@@ -145,7 +151,9 @@ final class BackupWriter {
         return Objects.requireNonNull(file.getParent());
     }
 
-    private MetadataBackup copyWithValues(Path unfinished, Path file) throws IOException {
+    private record Copy(MetadataBackup backup, int damagedRegisters) {}
+
+    private Copy copyWithValues(Path unfinished, Path file) throws IOException {
         if (closed) {
             throw new IOException("the store of " + directory.root() + " is closing");
         }
@@ -166,7 +174,7 @@ final class BackupWriter {
     }
 
     /** Makes every node refuse to start with the copy, and gives its rows the values that only the log has. */
-    private MetadataBackup complete(Path unfinished, Path file) throws IOException, SQLException {
+    private Copy complete(Path unfinished, Path file) throws IOException, SQLException {
         try (SqlConnection sql = MetadataDatabase.connectToChange(unfinished)) {
             sql.pragma("journal_mode = OFF");
             sql.run("BEGIN");
@@ -174,16 +182,17 @@ final class BackupWriter {
             new SettingTable(sql).put(MetadataDatabase.BACKUP, new byte[] {1});
             // The directory has the mark of a level before any of its formats, so it is asked after the copy.
             Schema.markBackup(sql, directory.formatLevel());
-            addValues(sql);
+            int damaged = addValues(sql);
             sql.run("COMMIT");
             long registers = sql.number("SELECT count(*) FROM files");
-            return new MetadataBackup(
-                    file, Files.size(unfinished), registers, sql.number("SELECT count(*) FROM chunks"));
+            long chunks = sql.number("SELECT count(*) FROM chunks");
+            return new Copy(new MetadataBackup(file, Files.size(unfinished), registers, chunks), damaged);
         }
     }
 
-    /** The scan may change its current row, because the id stays. */
-    private void addValues(SqlConnection sql) {
+    /** Returns the number of damaged values. The scan may change its current row, because the id stays. */
+    private int addValues(SqlConnection sql) {
+        AtomicInteger missing = new AtomicInteger();
         LoggedValues values = new LoggedValues(sql, metadata.segments());
         String query = "SELECT id, log_position, log_bytes FROM files WHERE log_position <> 0 AND length(value) = 0";
         sql.forEach(query, row -> {
@@ -193,8 +202,10 @@ final class BackupWriter {
             } catch (SQLException damaged) {
                 log.warn("a register is damaged here, and so in the backup: {}", damaged.getMessage());
                 metadata.noteDamagedRow();
+                missing.incrementAndGet();
             }
         });
+        return missing.get();
     }
 
     /** Cancels the running backup and returns when its thread has ended. */

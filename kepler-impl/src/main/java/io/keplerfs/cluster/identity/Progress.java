@@ -1,10 +1,10 @@
 package io.keplerfs.cluster.identity;
 
-import java.util.stream.Stream;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.run.Run;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * How far the runs of one member have come. Immutable, and without disk, clock or thread.
@@ -64,7 +64,8 @@ record Progress(long since, List<Run.Mark> marks, boolean forgotten, List<Run.Ma
     }
 
     private Progress keep(Progress newer, Run.Mark old) {
-        List<Run.Mark> kept = Stream.concat(unchecked.stream(), Stream.of(old)).distinct().toList();
+        List<Run.Mark> kept =
+                Stream.concat(unchecked.stream(), Stream.of(old)).distinct().toList();
         return kept.size() > MOST_UNCHECKED ? this : newer.withUnchecked(kept);
     }
 
@@ -79,7 +80,8 @@ record Progress(long since, List<Run.Mark> marks, boolean forgotten, List<Run.Ma
 
     /** The member has said that it has passed this mark. */
     Progress confirmed(Run.Mark passed) {
-        return withUnchecked(unchecked.stream().filter(mark -> !mark.equals(passed)).toList());
+        return withUnchecked(
+                unchecked.stream().filter(mark -> !mark.equals(passed)).toList());
     }
 
     void write(WireWriter out) {

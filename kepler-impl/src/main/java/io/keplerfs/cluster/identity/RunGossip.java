@@ -1,7 +1,5 @@
 package io.keplerfs.cluster.identity;
 
-import io.keplerfs.spi.TransportException;
-import java.util.concurrent.CompletionException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
@@ -12,6 +10,7 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Collections;
@@ -22,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -194,12 +194,15 @@ final class RunGossip {
     private CompletableFuture<Void> enterRun() {
         return run.hasEntered()
                 ? CompletableFuture.completedFuture(null)
-                : run.advance().handle((mark, unwritten) -> true).thenRunAsync(() -> learn(RunLedger.EMPTY), loop::execute);
+                : run.advance()
+                        .handle((mark, unwritten) -> true)
+                        .thenRunAsync(() -> learn(RunLedger.EMPTY), loop::execute);
     }
 
     /** Completes on the loop. */
     private CompletableFuture<Void> exchange(NodeId peer, RunLedger known) {
-        Optional<Run.Mark> asked = known.find(peer).flatMap(progress -> progress.unchecked().stream().findFirst());
+        Optional<Run.Mark> asked = known.find(peer)
+                .flatMap(progress -> progress.unchecked().stream().findFirst());
         return rpc.ask(peer, report(MessageKind.RUNS.request(), peer, known), TIMEOUT, Report::read)
                 .thenAcceptAsync(
                         told -> {

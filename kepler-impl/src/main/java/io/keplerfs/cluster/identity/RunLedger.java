@@ -1,6 +1,5 @@
 package io.keplerfs.cluster.identity;
 
-import java.util.function.UnaryOperator;
 import com.google.common.collect.ImmutableSortedMap;
 import com.google.common.collect.Maps;
 import io.keplerfs.base.wire.WireReader;
@@ -14,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * What a node knows of the {@link Progress} of the members. Each method takes news and returns the next ledger, and has no disk, clock

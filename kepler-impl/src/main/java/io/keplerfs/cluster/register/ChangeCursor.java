@@ -1,9 +1,8 @@
 package io.keplerfs.cluster.register;
 
-import com.google.common.collect.Maps;
-import java.util.function.ToLongFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.zip.CRC32C;
 
 /**
@@ -75,8 +75,8 @@ public record ChangeCursor(UUID cluster, long stage, long complete, List<Long> p
             return this;
         }
         long newestEpoch = (stage + 1) / 2;
-        Map<NodeId, Run.Mark> witnessed =
-                Maps.filterKeys(marks, owner -> owners.contains(owner) && joinedEpoch.applyAsLong(owner) <= newestEpoch);
+        Map<NodeId, Run.Mark> witnessed = Maps.filterKeys(
+                marks, owner -> owners.contains(owner) && joinedEpoch.applyAsLong(owner) <= newestEpoch);
         long lowest = positions.stream().reduce(complete - CLOCK_MARGIN, Math::min);
         return new ChangeCursor(
                 cluster, now, complete, Collections.nCopies(owners.size(), Math.max(0, lowest)), witnessed);

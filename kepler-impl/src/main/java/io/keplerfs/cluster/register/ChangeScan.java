@@ -1,6 +1,5 @@
 package io.keplerfs.cluster.register;
 
-import java.util.Objects;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
@@ -12,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -166,8 +166,10 @@ final class ChangeScan {
             return owners.stream()
                     .filter(owner -> !answers.containsKey(owner))
                     .findFirst()
-                    .map(silent -> "some owners were restored from a backup that is older than the cursor. Whether the cluster has "
-                            + "lost anything is unknown until " + acceptors.nameOf(silent) + " answers or is replaced");
+                    .map(silent ->
+                            "some owners were restored from a backup that is older than the cursor. Whether the cluster has "
+                                    + "lost anything is unknown until " + acceptors.nameOf(silent)
+                                    + " answers or is replaced");
         }
 
         private void end() {

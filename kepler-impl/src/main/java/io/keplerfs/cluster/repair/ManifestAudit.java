@@ -49,6 +49,8 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
 
     private final VersionChunks versionChunks;
     private final AuditRpc rpc;
+    /** Chunks of this round, since the start of this node, about which an owner has not answered. */
+    private long unchecked;
 
     public ManifestAudit(RepairContext node, VersionChunks versionChunks) {
         super(
@@ -113,6 +115,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     private CompletableFuture<Void> audit(Batch batch, View view, Round round) {
         Tally tally = new Tally();
         return loop.onLoop(auditAll(batch.versions(), view, tally)).thenRun(() -> {
+            unchecked = (round.cursor == null ? 0 : unchecked) + tally.unchecked;
             round.passed(batch.last(), tally.versions, tally.bytes, tally.found);
             if (batch.last() == null) {
                 round.end();
@@ -121,6 +124,12 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
                         round.items,
                         round.bytes,
                         round.found);
+                if (unchecked > 0) {
+                    log.warn(
+                            "audit: {} chunks could not be checked on every owner, because one did not answer. "
+                                    + "When all nodes run, repeat it with 'kepler repair start audit'",
+                            unchecked);
+                }
             } else if (tally.bytes > 0) {
                 save();
             }
@@ -132,6 +141,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
         int versions;
         long bytes;
         int found;
+        long unchecked;
     }
 
     /** One key can have any number of versions. So they are audited some at a time, and one page after the other. */
@@ -146,7 +156,9 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     }
 
     private CompletableFuture<Void> auditOne(VersionChunks.Version version, View view, Tally tally) {
-        return loop.onLoop(new VersionAudit(node, rpc, version, view).run()).thenAccept(found -> {
+        VersionAudit audit = new VersionAudit(node, rpc, version, view);
+        return loop.onLoop(audit.run()).thenAccept(found -> {
+            tally.unchecked += audit.unchecked();
             tally.versions++;
             tally.bytes += version.sizeBytes();
             tally.found += found;

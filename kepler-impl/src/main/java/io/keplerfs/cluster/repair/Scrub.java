@@ -8,6 +8,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.CopyRecovery.Outcome;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.RepairJob;
@@ -91,13 +92,17 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
     private CompletableFuture<Duration> check(ChunkRow row, Round round) {
         return switch (row.state()) {
             case TRASH -> CompletableFuture.completedFuture(hashed(row, 0, round));
-            case QUARANTINE -> recover(row, round);
+            case QUARANTINE -> recover(row, round, true);
             case LIVE ->
                 loop.onLoop(store.readChunk(row.id(), 0, ByteBuffer.allocate(0), true))
                         .thenApply(whole -> hashed(row, row.sizeBytes(), round))
                         .exceptionallyCompose(failure -> isAboutTheStore(failure)
                                 ? CompletableFuture.failedFuture(failure)
-                                : recover(row, round));
+                                : recover(
+                                        row,
+                                        round,
+                                        Throwables.getCausalChain(failure).stream()
+                                                .anyMatch(MissingChunkException.class::isInstance)));
         };
     }
 
@@ -110,7 +115,8 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
         return Duration.ofSeconds(bytes).dividedBy(rate(round));
     }
 
-    private CompletableFuture<Duration> recover(ChunkRow row, Round round) {
+    /** @param wasMissing false if the read has failed in another way. Then an intact row does not show that the copy is good */
+    private CompletableFuture<Duration> recover(ChunkRow row, Round round, boolean wasMissing) {
         return loop.onLoop(recovery.apply(row).exceptionally(failure -> Outcome.RETRY_LATER))
                 .thenApply(outcome -> {
                     if (outcome != Outcome.RETRY_LATER) {
@@ -119,7 +125,7 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
                         return QUEUE_PAUSE;
                     }
                     boolean countedBefore = row.state() == ChunkRow.State.QUARANTINE && outcome == Outcome.NOT_NEEDED;
-                    if (outcome == Outcome.NOT_LOST || countedBefore) {
+                    if ((outcome == Outcome.NOT_LOST && wasMissing) || countedBefore) {
                         return hashed(row, 0, round);
                     }
                     lostEverywhere =
@@ -150,12 +156,18 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
 
     private CompletableFuture<Duration> checkTables(Round round) {
         return loop.onLoop(store.checkTables()).handle((damage, failure) -> {
-            if (damage != null && damage.isPresent()) {
-                log.error("the tables of this node are damaged: {}", damage.get());
-            } else if (failure != null) {
-                log.warn("the tables of this node could not be checked: {}", failure.toString());
+            if (damage != null && damage.isEmpty()) {
+                endRound(round);
+                return Duration.ZERO;
             }
-            endRound(round);
+            log.error(
+                    "scrub: {} of {} chunks were damaged, missing or unreadable, and the tables of this node {}",
+                    round.found,
+                    round.items,
+                    damage == null ? "could not be checked: " + failure : "are damaged: " + damage.get());
+            round.passed(round.cursor, 0, 0, 1);
+            round.end();
+            queueWaits = 0;
             return Duration.ZERO;
         });
     }

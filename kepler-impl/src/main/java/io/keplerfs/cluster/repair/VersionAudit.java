@@ -43,6 +43,7 @@ final class VersionAudit {
     private final View view;
     private final Set<NodeId> answered = new TreeSet<>();
     private int found;
+    private int unchecked;
 
     VersionAudit(RepairContext node, AuditRpc rpc, VersionChunks.Version version, View view) {
         this.node = node;
@@ -61,6 +62,11 @@ final class VersionAudit {
                 .thenCompose(
                         current -> node.handoff().references().confirm(pin.upload(), current ? answered : Set.of()))
                 .thenApply(renewed -> found);
+    }
+
+    /** The number of chunks about which an owner has not answered. Known when the audit has ended. */
+    int unchecked() {
+        return unchecked;
     }
 
     private CompletableFuture<Void> checkPart(int part) {
@@ -86,6 +92,10 @@ final class VersionAudit {
                 .thenCompose(paused -> rpc.ask(pin.upload(), chunks, this::owners))
                 .thenCompose(gaps -> {
                     answered.addAll(gaps.columnKeySet());
+                    unchecked += (int) chunks.stream()
+                            .filter(chunk ->
+                                    gaps.row(chunk).size() < owners(chunk).size())
+                            .count();
                     gaps.values().removeIf(Holding.COMPLETE::equals);
                     if (gaps.isEmpty()) {
                         return completedFuture(null);

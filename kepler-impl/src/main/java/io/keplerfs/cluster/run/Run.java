@@ -113,7 +113,9 @@ public final class Run {
         if (last.isSameRun(first)) {
             return put(tables, new Mark(last.number(), last.id(), last.step() + 1));
         }
-        tables.putSetting(EARLIER, new WireWriter().list(earlier, (out, mark) -> mark.write(out)).toBytes());
+        tables.putSetting(
+                EARLIER,
+                new WireWriter().list(earlier, (out, mark) -> mark.write(out)).toBytes());
         return put(tables, first);
     }
 

@@ -251,7 +251,9 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
 
     @Override
     public long joinedEpoch(NodeId member) {
-        return known().flatMap(now -> now.member(member)).map(ViewMember::joinedEpoch).orElse(0L);
+        return known().flatMap(now -> now.member(member))
+                .map(ViewMember::joinedEpoch)
+                .orElse(0L);
     }
 
     /** Thread-safe. */

@@ -104,6 +104,7 @@ final class DirectorySalvage implements Salvage {
                 registers.merge(source, isRegister ? 1 : 0, Integer::sum);
             });
         }
+        noteMissingNodes();
         SalvagedSpaces spaces = new SalvagedSpaces(newest);
         spaces.keepPresent(newest);
         fastWrites.values().stream().filter(spaces::isForPresentBucket).forEach(this::deliver);
@@ -115,6 +116,21 @@ final class DirectorySalvage implements Salvage {
         for (OfflineDirectory source : sources) {
             read.add(new Source(source.source(), registers.getOrDefault(source, 0), source.notes()));
         }
+    }
+
+    private void noteMissingNodes() {
+        List<OfflineDirectory> withMetadata =
+                sources.stream().filter(source -> !source.hasOnlyChunks()).toList();
+        SourceCoverage.of(newest, withMetadata.size()).ifPresent(coverage -> {
+            if (coverage.mayLackFiles()) {
+                unreadable.add(
+                        "the files that only other nodes had: " + coverage.describe() + ". Name more directories");
+            } else if (coverage.mayLackWrites()) {
+                withMetadata
+                        .get(0)
+                        .note(coverage.describe() + ". Writes that these nodes have missed are not restored");
+            }
+        });
     }
 
     /** Other sources need not cover a gap. It may have held a fast write, or a write of which they have no copy. */

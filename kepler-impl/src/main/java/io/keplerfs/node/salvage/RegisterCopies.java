@@ -4,6 +4,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.backend.disk.OfflineDirectory;
 import io.keplerfs.backend.disk.OfflineDirectory.Place;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.spi.RegisterKey;
 import java.io.IOException;
@@ -84,6 +85,14 @@ final class RegisterCopies {
     /** The newest readable copy of any register. */
     Optional<RegisterValue> value() {
         return best(RegisterValue::decode);
+    }
+
+    /** The newest readable copy of a register that decides a view. */
+    Optional<View> view() {
+        return best(bytes -> Optional.of(RegisterValue.decode(bytes))
+                        .filter(value -> !value.absent())
+                        .map(value -> View.fromBytes(value.payload())))
+                .flatMap(view -> view);
     }
 
     private <T> Optional<T> best(Function<byte[], T> decode) {

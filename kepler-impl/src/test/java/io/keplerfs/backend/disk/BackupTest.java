@@ -19,9 +19,13 @@ import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterRow;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -175,6 +179,22 @@ class BackupTest {
             assertThat(DiskFixture.failure(store.backup(home.resolve("none/backup"))))
                     .hasMessageContaining("there is no directory");
             assertThat(DiskFixture.namesIn(home)).containsExactlyInAnyOrder("data", "there");
+        }
+    }
+
+    @Test
+    void aBackupThatLacksADamagedValueIsKeptAndFails() throws IOException {
+        try (DiskStore store = LogFixture.reopen(root())) {
+            done(LogFixture.write(store, tables -> tables.putRegister(row(1, 5, text("precious", 17_000)))));
+            Path segment = LogFixture.segments(root()).get(0);
+            int at = Files.readString(segment, StandardCharsets.ISO_8859_1).indexOf("precious");
+            try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+                file.write(ByteBuffer.wrap(new byte[] {'?'}), at);
+            }
+
+            assertThat(DiskFixture.failure(store.backup(home.resolve("backup.db"))))
+                    .hasMessageContaining("was written, but lacks 1 records");
+            assertThat(home.resolve("backup.db")).exists();
         }
     }
 

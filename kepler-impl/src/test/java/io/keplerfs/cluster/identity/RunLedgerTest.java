@@ -44,9 +44,11 @@ class RunLedgerTest {
         assertThat(both.merge(report(1, new Mark(8, 18, 3))).change(A, Progress::asQuestion))
                 .isEqualTo(report(1, old));
         assertThat(both.change(A, progress -> progress.confirmed(old))).isEqualTo(later);
-        assertThat(RunLedger.readStored(new WireReader(both.writeStored(new WireWriter()).toBytes())))
+        assertThat(RunLedger.readStored(
+                        new WireReader(both.writeStored(new WireWriter()).toBytes())))
                 .isEqualTo(both);
-        assertThat(RunLedger.readStored(new WireReader(both.write(new WireWriter()).toBytes())))
+        assertThat(RunLedger.readStored(
+                        new WireReader(both.write(new WireWriter()).toBytes())))
                 .as("as a release of level 2 stores it")
                 .isEqualTo(later);
     }
@@ -59,7 +61,9 @@ class RunLedgerTest {
             known = known.merge(report(1, new Mark(number, number, 0)));
         }
 
-        assertThat(known.find(A).orElseThrow().unchecked()).hasSize(Progress.MOST_UNCHECKED).startsWith(old);
+        assertThat(known.find(A).orElseThrow().unchecked())
+                .hasSize(Progress.MOST_UNCHECKED)
+                .startsWith(old);
     }
 
     @Test

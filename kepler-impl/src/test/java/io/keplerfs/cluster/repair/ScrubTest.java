@@ -46,6 +46,7 @@ class ScrubTest {
     private final List<ChunkId> recovered = new ArrayList<>();
     private final Set<ChunkId> quarantined = new HashSet<>();
     private boolean overloaded;
+    private boolean tablesAreUnreadable;
     private long rateLimit = THROTTLE;
     private Outcome outcome = Outcome.QUEUED;
     private int underWay;
@@ -84,6 +85,8 @@ class ScrubTest {
                 Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, given) -> {
                     if (method.getName().equals("readChunk")) {
                         return hash((ChunkId) given[0]);
+                    } else if (method.getName().equals("checkTables") && tablesAreUnreadable) {
+                        return CompletableFuture.failedFuture(new IOException("too many open files"));
                     }
                     try {
                         return method.invoke(memory, given);
@@ -223,6 +226,25 @@ class ScrubTest {
         pass(Duration.ofMinutes(30));
 
         assertThat(recovered).hasSize(1);
+    }
+
+    @Test
+    void aChunkThatCouldNotBeReadDoesNotPassAsHashed() {
+        outcome = Outcome.NOT_LOST;
+        unreadable.addAll(some(3));
+
+        world.runUntil(this::ended, DAY);
+
+        assertThat(scrub.progress().found()).isEqualTo(3);
+    }
+
+    @Test
+    void tablesThatCouldNotBeCheckedAreAFinding() {
+        tablesAreUnreadable = true;
+
+        world.runUntil(this::ended, DAY);
+
+        assertThat(scrub.progress().found()).isEqualTo(1);
     }
 
     @Test

@@ -1,14 +1,14 @@
 package io.keplerfs.cluster.run;
 
-import java.util.Optional;
-import java.util.stream.LongStream;
-import io.keplerfs.base.wire.WireWriter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.values.NodeId;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RunTest {
@@ -72,7 +72,11 @@ class RunTest {
                 .toList();
         Run.Mark latest = new Run.Mark(Run.REMEMBERED + 1, 0, 0);
         store.write(tables -> {
-                    tables.putSetting("earlier runs", new WireWriter().list(runs, (out, mark) -> mark.write(out)).toBytes());
+                    tables.putSetting(
+                            "earlier runs",
+                            new WireWriter()
+                                    .list(runs, (out, mark) -> mark.write(out))
+                                    .toBytes());
                     WireWriter out = new WireWriter();
                     latest.write(out);
                     tables.putSetting("run", out.toBytes());
@@ -94,7 +98,8 @@ class RunTest {
     private static MemoryStore copyOf(MemoryStore original) {
         MemoryStore copy = newStore();
         for (String name : List.of("run", "earlier runs")) {
-            Optional<byte[]> value = original.read(tables -> tables.setting(name)).join();
+            Optional<byte[]> value =
+                    original.read(tables -> tables.setting(name)).join();
             copy.write(tables -> {
                         value.ifPresent(bytes -> tables.putSetting(name, bytes));
                         return true;

@@ -1,12 +1,12 @@
 package io.keplerfs.sim.whole;
 
-import java.util.SplittableRandom;
-import java.util.List;
 import io.keplerfs.cluster.identity.StoredLedger;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.ViewMember;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,5 @@
 package io.keplerfs.sim.whole;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Figure;
@@ -14,6 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link WholeSimulation} with many restored nodes and twins among its faults. {@code -Dseed=4711} replays one seed. */
 @Tag("long")

@@ -1,16 +1,13 @@
 package io.keplerfs.sim.whole;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import io.keplerfs.Change;
-import io.keplerfs.ChangePage;
-import java.util.Optional;
-import io.keplerfs.cluster.identity.StoredLedger;
 import static io.keplerfs.sim.whole.ClustersApart.MISSING;
 import static io.keplerfs.sim.whole.ClustersApart.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.Consistency;
 import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
@@ -18,16 +15,19 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cluster.identity.StoredLedger;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts copies of the disks of three simulated nodes: in their place, beside them, and while they are away. */
@@ -260,7 +260,8 @@ class CopyStoriesTest {
 
     @Test
     void aCursorOutlivesNodesThatHealOneAfterAnother() {
-        List<DiskContent> backup = world.nodes.stream().map(CopyStoriesTest::snapshotOf).toList();
+        List<DiskContent> backup =
+                world.nodes.stream().map(CopyStoriesTest::snapshotOf).toList();
         write(a, "old");
         Optional<String> cursor = Optional.of(pageAfter(a, Optional.empty()).cursor());
 
@@ -303,7 +304,8 @@ class CopyStoriesTest {
         DiskContent unaware = snapshotOf(c);
         world.meet();
         world.pass(MOMENT);
-        Optional<String> cursor = Optional.of(pageAfter(a, Optional.of(beforeReturn)).cursor());
+        Optional<String> cursor =
+                Optional.of(pageAfter(a, Optional.of(beforeReturn)).cursor());
         long since = memberSince(a);
         world.nodes.forEach(WholeNode::crash);
         // Only what c knows of the runs of the others goes back.

@@ -1,6 +1,5 @@
 package io.keplerfs.sim.whole;
 
-import java.util.SplittableRandom;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.Listeners;
@@ -36,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;

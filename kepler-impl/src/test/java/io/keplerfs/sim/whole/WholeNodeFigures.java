@@ -26,9 +26,13 @@ class WholeNodeFigures {
         SeedRuns.quietly(() -> {
             for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
                 int before = runs.failures().size();
+                long beganNanos = System.nanoTime();
                 runs.run(seed, LENGTH, false);
+                long seconds = Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds();
                 System.out.println(
-                        runs.failures().size() > before ? runs.failures().get(before) : "seed " + seed + ": ok");
+                        runs.failures().size() > before
+                                ? runs.failures().get(before)
+                                : "seed " + seed + ": ok in " + seconds + " s");
             }
         });
         runs.print();

@@ -331,7 +331,9 @@ public final class AntiEntropy implements PausableJob {
         roundBytes += comparison.bytes();
         roundMissing += comparison.missing();
         if (pairings.values().stream().allMatch(pairing -> !pairing.reachable || pairing.doneInRound)) {
-            lastFinished = Optional.of(Instant.ofEpochMilli(loop.wallMillis()));
+            if (pairings.values().stream().allMatch(pairing -> pairing.doneInRound)) {
+                lastFinished = Optional.of(Instant.ofEpochMilli(loop.wallMillis()));
+            }
             pairings.values().forEach(pairing -> pairing.doneInRound = false);
             roundBytes = 0;
             roundMissing = 0;

@@ -1,0 +1,46 @@
+package io.keplerfs.node.salvage;
+
+import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.spi.RegisterKey;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Tells whether the sources of a rebuild are enough to have every file. A write is on a majority of its owners, so the sources have
+ * it for sure only while fewer nodes are missing.
+ *
+ * @param owners nodes that owned data
+ * @param copies owners of each file
+ * @param sources directories and backups with metadata
+ */
+record SourceCoverage(int owners, int copies, int sources) {
+    /** Empty if the sources have voted on no view, like those of a cluster that never had a second node. */
+    static Optional<SourceCoverage> of(Map<RegisterKey, RegisterCopies> registers, int sources) {
+        return registers.values().stream()
+                .filter(copies -> copies.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
+                .flatMap(copies -> copies.view().stream())
+                .max(Comparator.comparingLong(View::epoch))
+                .map(view -> new SourceCoverage(
+                        view.owners().size(),
+                        Math.min(view.replication(), view.owners().size()),
+                        sources));
+    }
+
+    /** Whether all owners of a file can be among the missing nodes. */
+    boolean mayLackFiles() {
+        return owners - sources >= copies;
+    }
+
+    /** Whether all owners that have acknowledged a write can be among the missing nodes. */
+    boolean mayLackWrites() {
+        return owners - sources >= Ring.majority(copies);
+    }
+
+    String describe() {
+        return "the cluster had " + owners + " nodes with data, and the sources have the metadata of at most "
+                + sources;
+    }
+}
