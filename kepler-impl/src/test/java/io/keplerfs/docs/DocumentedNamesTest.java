@@ -27,7 +27,8 @@ class DocumentedNamesTest {
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
     /** Headers of HTTP, and an event of the flight recorder. */
-    private static final Set<String> FOREIGN = Set.of("Allow", "ETag", "Expect", "Forwarded", "Repair");
+    private static final Set<String> FOREIGN =
+            Set.of("Allow", "Authorization", "ETag", "Expect", "Forwarded", "Repair");
 
     private static final List<String> JDK_PREFIXES =
             List.of("", "java.io.", "java.lang.", "java.util.", "java.util.function.");
