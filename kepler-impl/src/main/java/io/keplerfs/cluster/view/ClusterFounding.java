@@ -271,7 +271,8 @@ public final class ClusterFounding {
     /** A new cluster has the highest level that all nodes know that wait for it. A level can rise later, but never fall. */
     private FormatLevel firstLevel() {
         Release own = views.releases().own();
-        if (!ofUnknownRelease().isEmpty()) {
+        // A node without seeds founds its own cluster as it starts, and waits for nobody.
+        if (electedSinceNanos.isPresent() && !ofUnknownRelease().isEmpty()) {
             log.warn(
                     "the nodes {} have not told their releases, so the cluster begins at format level {}. "
                             + "Run 'kepler upgrade finish' when they have joined",
