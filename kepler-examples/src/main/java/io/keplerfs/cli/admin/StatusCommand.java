@@ -164,9 +164,17 @@ public final class StatusCommand extends ClientCommand {
 
     private static String cluster(ClusterStatus status) {
         return "cluster " + status.clusterId().map(UUID::toString).orElse("") + ", epoch " + status.epoch()
-                + (status.settled() ? "" : " (ownership is moving)") + ", " + status.replicationFactor() + " copies, "
+                + (status.settled() ? "" : " (ownership is moving)") + ", " + copies(status) + ", "
                 + status.queued() + " queued on the answering node (*)"
                 + (status.queuedCopies() == 0 ? "" : ", " + status.queuedCopies() + " of them copies of chunks") + "\n";
+    }
+
+    /** With fewer owners than copies, each owner has one. */
+    private static String copies(ClusterStatus status) {
+        long owners = status.members().stream().filter(Member::owner).count();
+        return (owners < status.replicationFactor() ? owners + " of " : "")
+                + status.replicationFactor()
+                + (status.replicationFactor() == 1 ? " copy" : " copies");
     }
 
     /** Returns a line only if there is a problem, so that it is noticed. */
@@ -203,12 +211,19 @@ public final class StatusCommand extends ClientCommand {
                         member.leftToHandOver() < 0 ? "-" : Long.toString(member.leftToHandOver())));
         return table
                 + (view.settled() ? "" : "\nownership is moving to this view")
-                + (view.obstacle().isEmpty()
-                        ? "\nany one of these nodes may be stopped now"
-                        : "\ndo not stop any of these nodes now: " + view.obstacle())
+                + "\n" + stopAdvice(view)
                 + (view.departed().isEmpty()
                         ? ""
                         : "\ndrained and removed, until they start again: " + view.departed());
+    }
+
+    private static String stopAdvice(ViewStatus view) {
+        if (view.obstacle().isEmpty()) {
+            return "any one of these nodes may be stopped now";
+        }
+        return view.settled() && view.members().size() == 1
+                ? "this is the only node: each file has one copy, and is unavailable while the node is stopped"
+                : "do not stop any of these nodes now: " + view.obstacle();
     }
 
     /** A node that has not joined yet does not know who owns data. */

@@ -34,11 +34,20 @@ final class Demo {
      */
     List<PhaseResult> run(List<ContentSource> files, List<ContentSource> outageFiles)
             throws IOException, InterruptedException {
+        heading("1. Start three nodes");
         start();
+        heading("2. Write through one node, and read through another");
         storeAndReadElsewhere(files);
+        heading("3. Kill node-c");
         loseNodeC(files, outageFiles);
+        heading("4. Restart node-c");
         takeNodeCBack(files, outageFiles);
         return phases;
+    }
+
+    private void heading(String step) {
+        output.line("");
+        output.line(step);
     }
 
     private void start() throws IOException, InterruptedException {
@@ -82,8 +91,8 @@ final class Demo {
         cluster.awaitSettled(CATCH_UP_TIMEOUT);
         new TimedWait(output, CATCH_UP_TIMEOUT)
                 .until("node-c to have as many chunks as the others", this::missingChunks);
-        output.line("node-c caught up " + Amounts.seconds(System.nanoTime() - started)
-                + " after its start. Chunks on disk: " + cluster.chunks());
+        output.line("node-c caught up " + Amounts.seconds(System.nanoTime() - started) + " after its start, and has "
+                + cluster.chunks().get("node-c") + " chunks like the others");
         add(copier.compare("read missed files from node-c alone", bucketC(), outageFiles, GetOptions.local()));
         add(copier.compare("read old files through node-c again", bucketC(), files, GetOptions.defaults()));
     }

@@ -61,7 +61,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Option(
             names = "--stay",
-            description = "Afterwards keep five busy nodes running, and print the address of their page.")
+            description = "Afterwards keep five busy nodes running, and print the address of their web console.")
     private boolean stay;
 
     @Option(
@@ -86,9 +86,11 @@ public final class DemoCommand implements Callable<Integer> {
         long seed = System.nanoTime();
         List<ContentSource> files = paths.isEmpty() ? Corpus.ofThisJdk(extent) : Corpus.of(paths);
         List<ContentSource> outageFiles = Corpus.forTheOutage(seed, extent);
-        output.line("storing " + files.size() + " files, " + Amounts.bytes(Corpus.bytes(files)) + " of "
-                + (paths.isEmpty() ? "the running JDK" : paths) + ", then " + outageFiles.size() + " more, "
-                + Amounts.bytes(Corpus.bytes(outageFiles)) + " of random data from seed " + seed);
+        output.line("This demo starts three nodes, kills one while files are written, and checks every byte.");
+        output.line("It stores " + files.size() + " files (" + Amounts.bytes(Corpus.bytes(files)) + ") from "
+                + (paths.isEmpty() ? "the running JDK" : "your disk") + ", and then " + outageFiles.size()
+                + " random ones ("
+                + Amounts.bytes(Corpus.bytes(outageFiles)) + ", seed " + seed + ").");
         try (WorkDirectory work = WorkDirectory.at("kepler-demo-", directory)) {
             requireSpace(work.path(), Corpus.bytes(files) + Corpus.bytes(outageFiles));
             return runDemo(work, output, files, outageFiles).code();
@@ -127,7 +129,7 @@ public final class DemoCommand implements Callable<Integer> {
             output.note("The cluster is running until Ctrl-C: " + String.join("  ", urls));
             output.note("Try: kepler ls demo --url " + cluster.urlC());
             output.note("See node-d die: kill -9 " + processD);
-            output.note("Open the page: " + urls.get(1) + "/#/cluster");
+            output.note("Open the web console: " + urls.get(1) + "/#/cluster");
             new CountDownLatch(1).await();
         }
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class DemoPageIT {
     private static final boolean FOR_DOCS = "docs".equals(System.getProperty("screenshots"));
-    private static final Pattern ADDRESS = Pattern.compile("Open the page: (\\S+)#/cluster");
+    private static final Pattern ADDRESS = Pattern.compile("Open the web console: (\\S+)#/cluster");
 
     /** A chart has 120 points. After six more, the burst at the start of the demo has left it. */
     private static final int POINTS_UNTIL_CALM = 126;
