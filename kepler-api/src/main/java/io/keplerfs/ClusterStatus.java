@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.values.NodeId;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -20,6 +21,8 @@ import java.util.UUID;
  * @param localHealth 0 if probes of the answering node get their answers in time, up to 8 if hardly any does. At a high
  *     value, check that node, its host and its network before you trust its opinion on others
  * @param members every known member, the answering node included, ordered by label and id
+ * @param s3Uri the S3 endpoint of the answering node, at its advertised host. Empty if it runs none, or if its release does
+ *     not report it
  */
 public record ClusterStatus(
         NodeId self,
@@ -31,8 +34,35 @@ public record ClusterStatus(
         long queued,
         long queuedCopies,
         int localHealth,
-        List<Member> members) {
+        List<Member> members,
+        Optional<URI> s3Uri) {
     public ClusterStatus {
         members = List.copyOf(members);
+    }
+
+    /** The status of a node without an S3 endpoint. */
+    public ClusterStatus(
+            NodeId self,
+            NodeHealth health,
+            Optional<UUID> clusterId,
+            long epoch,
+            boolean settled,
+            int replicationFactor,
+            long queued,
+            long queuedCopies,
+            int localHealth,
+            List<Member> members) {
+        this(
+                self,
+                health,
+                clusterId,
+                epoch,
+                settled,
+                replicationFactor,
+                queued,
+                queuedCopies,
+                localHealth,
+                members,
+                Optional.empty());
     }
 }

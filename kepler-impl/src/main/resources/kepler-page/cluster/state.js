@@ -19,7 +19,7 @@ const STALE_MILLIS = 2 * POINT_MILLIS;
  */
 const known = {
   self: null, health: null, replicationFactor: null, upgrade: null, repair: null, missedWrites: null, log: [],
-  isLive: false,
+  s3Uri: null, isLive: false,
 };
 let membersById = new Map();
 let haveMembersChanged = false;
@@ -39,8 +39,8 @@ export const copiesOf = ({ members, replicationFactor }) =>
 export const isBelowLevel = ({ upgrade }, level) => upgrade?.level > 0 && upgrade.level < level;
 
 const HANDLERS = {
-  status({ self, health, replicationFactor, members, upgrade = null, log = [] }) {
-    known.upgrade = upgrade;
+  status({ self, health, replicationFactor, members, upgrade = null, s3Uri = null, log = [] }) {
+    Object.assign(known, { upgrade, s3Uri });
     Object.assign(known, { self, health, replicationFactor, repair: null, missedWrites: null, log: log.toReversed() });
     membersById = new Map(members.map(member => [member.id, withMemory(member)]));
   },

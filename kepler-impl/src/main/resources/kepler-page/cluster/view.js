@@ -27,6 +27,7 @@ export function ClusterView() {
       <div class="say">
         <${Headline} ...${headlineOf({ ...state, followers })}/>
         <${Upgrade} upgrade=${state.upgrade}/>
+        ${state.s3Uri && html`<p class="upgrade s3">S3 endpoint of this node: <code>${state.s3Uri}</code></p>`}
         ${work && html`<${Work} ...${shared}/>`}
         ${isKnown && html`<${Followers} ...${{ followers, problem }} isTooEarly=${isBelowLevel(state, 2)}/>`}
         ${isKnown && figures}

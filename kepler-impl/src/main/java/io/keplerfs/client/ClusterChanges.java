@@ -60,7 +60,8 @@ final class ClusterChanges {
                         now.queued(),
                         now.queuedCopies(),
                         now.localHealth(),
-                        now.members())
+                        now.members(),
+                        now.s3Uri())
                 : now;
     }
 

@@ -30,6 +30,7 @@ import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.RepairJob;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -92,7 +93,8 @@ public final class ClusterJson {
             json.field("queued", ClusterStatus::queued, LONG),
             json.field("queuedCopies", ClusterStatus::queuedCopies, LONG),
             json.field("localHealth", ClusterStatus::localHealth, INT),
-            json.field("members", ClusterStatus::members, MEMBER.list())));
+            json.field("members", ClusterStatus::members, MEMBER.list()),
+            json.optional("s3Uri", ClusterStatus::s3Uri, TEXT.map(URI::toString, URI::create))));
 
     private static final Codec<ViewStatus.Member> VIEW_MEMBER = object(json -> new ViewStatus.Member(
             json.field("id", ViewStatus.Member::id, NODE_ID),

@@ -98,15 +98,15 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public Optional<URI> httpUri() {
-        return uri(address.httpPort());
+        return uri(options, address, address.httpPort());
     }
 
     @Override
     public Optional<URI> s3Uri() {
-        return uri(s3Port);
+        return uri(options, address, s3Port);
     }
 
-    private Optional<URI> uri(int port) {
+    static Optional<URI> uri(KeplerOptions options, NodeAddress address, int port) {
         if (port == 0) {
             return Optional.empty();
         }

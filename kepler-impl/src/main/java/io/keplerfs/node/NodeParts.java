@@ -60,6 +60,7 @@ import io.keplerfs.spi.Transport;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Target;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +102,8 @@ public final class NodeParts {
 
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
+
+    private volatile Optional<URI> s3Uri = Optional.empty();
 
     /** @param jobs starts the jobs that work by themselves, in this order, on the loop */
     private record Repair(OwnershipChange ownershipChange, RepairControlServer server, List<Runnable> jobs) {}
@@ -254,7 +257,14 @@ public final class NodeParts {
         return new EmbeddedCluster.Admin(
                 new ChunkExplainer(replication, antiEntropy),
                 new StatusService(
-                        rpc, views, environment.membership(), members, queue, environment.listeners(), health),
+                        rpc,
+                        views,
+                        environment.membership(),
+                        members,
+                        queue,
+                        environment.listeners(),
+                        health,
+                        () -> s3Uri),
                 new NodeViews(rpc, views, viewAdmin, redundancy, guard),
                 new NodeUpgrade(views, levels),
                 new RepairControlClient(
@@ -385,6 +395,11 @@ public final class NodeParts {
     /** Lets a new mirror try its target. Thread-safe. */
     void useTrials(MirrorAdmin.Trials ofThisNode) {
         trials = ofThisNode;
+    }
+
+    /** Names the S3 endpoint of this node in its status. Thread-safe. */
+    void reportS3Uri(URI uri) {
+        s3Uri = Optional.of(uri);
     }
 
     /** Answers the requests of other nodes. */

@@ -200,6 +200,7 @@ final class NodeStartup {
                 version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
         Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
         NodeAddress address = new NodeAddress(host, ports.http(), gossipPort, transferPort);
+        EmbeddedNode.uri(options, address, ports.s3()).ifPresent(parts::reportS3Uri);
         if (isAlone) {
             joinCluster(opened, address);
             provisioning.start(threads.of("provisioning"));

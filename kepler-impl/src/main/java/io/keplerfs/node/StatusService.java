@@ -20,6 +20,7 @@ import io.keplerfs.values.Backlog;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Reports the status of all members. Thread-safe. */
@@ -38,7 +40,8 @@ record StatusService(
         Members members,
         ReplicationQueue queue,
         Listeners listeners,
-        HealthCheck own)
+        HealthCheck own,
+        Supplier<Optional<URI>> s3Uri)
         implements ClusterStatusSource {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
@@ -68,7 +71,8 @@ record StatusService(
                                 described.stream()
                                         .sorted(Comparator.comparing(Member::label)
                                                 .thenComparing(Member::id))
-                                        .toList()));
+                                        .toList(),
+                                s3Uri.get()));
     }
 
     @Override

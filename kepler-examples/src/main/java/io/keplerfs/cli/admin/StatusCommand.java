@@ -157,6 +157,7 @@ public final class StatusCommand extends ClientCommand {
                 + upgrade.filter(known -> joined(status) && known.level() > 0)
                         .map(known -> UpgradeCommand.level(known) + "\n")
                         .orElse("")
+                + status.s3Uri().map(uri -> "S3 endpoint " + uri + "\n").orElse("")
                 + repair.map(line -> line + "\n").orElse("")
                 + localHealth(status.localHealth())
                 + table;

@@ -111,6 +111,7 @@ public final class JsonShapes {
         JsonArray members = new JsonArray();
         status.members().forEach(member -> members.add(member(member)));
         object.add("members", members);
+        status.s3Uri().ifPresent(uri -> object.addProperty("s3Uri", uri.toString()));
         return object;
     }
 

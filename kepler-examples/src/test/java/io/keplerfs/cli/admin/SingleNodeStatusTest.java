@@ -3,6 +3,7 @@ package io.keplerfs.cli.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.cli.Terminal;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,23 @@ class SingleNodeStatusTest {
 
             assertThat(new Terminal().calling(node).run("status").out())
                     .contains(", 1 of 3 copies, ", "this is the only node: each file has one copy")
-                    .doesNotContain("any of these nodes");
+                    .doesNotContain("any of these nodes", "S3");
+        }
+    }
+
+    @Test
+    void theS3AddressHasThePortThatTheNodeChose() throws Exception {
+        KeplerOptions options = KeplerOptions.local("node-a", directory)
+                .s3(s3 -> s3.withPort(0))
+                .build();
+        try (KeplerNode node = KeplerNode.start(options)) {
+            assertThat(node.awaitReady(START)).isTrue();
+            String address = node.s3Uri().orElseThrow().toString();
+            Terminal terminal = new Terminal().calling(node);
+
+            assertThat(node.cluster().status().s3Uri()).isEqualTo(node.s3Uri());
+            assertThat(terminal.run("status").lines()).contains("S3 endpoint " + address);
+            assertThat(terminal.run("status", "--json").out()).contains("\"s3Uri\":\"" + address + '"');
         }
     }
 }

@@ -43,7 +43,7 @@ class PageAccessIT {
     @BeforeEach
     void start() throws IOException {
         ToolCheck.program("chromium");
-        nodes = Daemons.start(home, 1, Map.of("CLUSTER_SECRET", SECRET));
+        nodes = Daemons.start(home, 1, Map.of("CLUSTER_SECRET", SECRET, "S3_PORT", "any"));
         cluster = nodes.a().connect();
         keys = ClusterAdmin.of(cluster).accessKeys();
         browser = new Browser(nodes.all());
@@ -54,12 +54,20 @@ class PageAccessIT {
     }
 
     @Test
+    void theConsoleSaysHowToGetAKeyAndWhereS3Is() throws Exception {
+        browser.open(nodes.a().url() + "/#/cluster")
+                .awaitText(".sign-in", "kepler access new")
+                .signIn(key(Rights.NONE).credentials().bearerToken())
+                .awaitText(".s3", cluster.status().s3Uri().orElseThrow().toString())
+                .audit("cluster-with-s3");
+    }
+
+    @Test
     void aNewcomerSignsInMakesABucketAndSharesAFile() throws Exception {
         AccessKeys.Created key =
                 key(Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*").with(Right.BUCKETS, "*"));
         browser.open(nodes.a().url())
                 .awaitElement("#key:focus")
-                .awaitText(".sign-in", "kepler access new")
                 .fill("#key", key.key().id())
                 .fill("#secret", "wrong")
                 .press("Enter");
