@@ -6,7 +6,7 @@ const RULES = [
   noNews, outside, orBackup(oneNode), outOfReach, away, suspect, damaged,
   healing, orBackup(moving), fullDisk, catchingUp, backupBehind, checking, fewNodes, calm,
 ];
-const GOES_ON = 'Reading and writing go on.';
+const GOES_ON = 'Reading and writing continue.';
 const MAX_NAMES = 3;
 
 /** Returns `tone`, `title`, `text`, and sometimes a `command`. */
@@ -26,13 +26,13 @@ const say = (tone, title, text) => ({ tone, title, text });
 const inWords = count => ['no', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);
 const capital = text => text.replace(/^./, first => first.toUpperCase());
 const verb = (subjects, one, many) => (subjects.length === 1 ? one : many);
-const everyFileHas = copies => `Every file has its ${copies === 1 ? 'one copy' : `${copies} copies`}`;
+const everyFileHas = copies => `Every file has its ${copies === 1 ? 'one replica' : `${copies} replicas`}`;
 
 const names = members =>
   (members.length > MAX_NAMES ? `${members.length} nodes` : members.map(member => member.label).join(', '));
 
 function noNews({ isLive, connected }) {
-  return !(isLive && connected) && say('plain', 'Checking the copies', 'This page waits for news from the cluster.');
+  return !(isLive && connected) && say('plain', 'Checking the replicas', 'The console waits for news from the cluster.');
 }
 
 /** Such a node says that nothing is writable, which tells nothing about the others. */
@@ -52,7 +52,7 @@ function oneNode({ nodes, connected: { label, address }, replicationFactor, mirr
   const advice = ` Start ${inWords(more)} more ${more === 1 ? 'node' : 'nodes'} and everything is kept `
     + `${inWords(replicationFactor)} times.`;
   const loss = mirrors.length > 0 ? 'only what the mirrors have copied is left' : 'the files are gone';
-  const headline = say('plain', 'One node, one copy', `If this disk breaks, ${loss}.${more ? advice : ''}`);
+  const headline = say('plain', 'One node, one replica', `If this disk breaks, ${loss}.${more ? advice : ''}`);
   // Only this machine reaches a loopback address, and there the usual ports are taken.
   const ports = /^(127\.|localhost$|::1$)/.test(address.host) ? 'HTTP_PORT=0 GOSSIP_PORT=0 TRANSFER_PORT=0 ' : '';
   const settings = `NODE_ID=${label === 'node-b' ? 'node-c' : 'node-b'} SEEDS=${address.host}:${address.gossipPort}`;
@@ -80,8 +80,8 @@ function away({ nodes, copies, cause, repair, missedWrites }) {
   const othersHaveAll = missedWrites && nodes.every(member => isAway(member) || !missedWrites.has(member.id));
   const isSure = othersHaveAll && !cause && repair.lastCopyChunks === 0 && repair.damagedCopies === 0;
   const rest = isSure
-    ? `Nothing is lost: ${inWords(left)} copies of everything are left, and reading and writing go on.`
-    : `${GOES_ON} Other copies may be missing too.`;
+    ? `Nothing is lost: ${inWords(left)} replicas of everything are left, and reading and writing continue.`
+    : `${GOES_ON} Other replicas may be missing too.`;
   const title = `${names(absent)} ${verb(absent, 'does', 'do')} not answer`;
   return say('bad', title, `${rest} ${outlook(absent, copies)}`);
 }
@@ -90,7 +90,7 @@ function outlook(absent, copies) {
   const [{ label, waitsBecause, evictedInSeconds, toldAt }] = absent;
   const subject = verb(absent, 'it', label);
   const reason = {
-    'too-few-nodes': `${capital(inWords(copies))} copies need ${inWords(copies)} nodes`,
+    'too-few-nodes': `${capital(inWords(copies))} replicas need ${inWords(copies)} nodes`,
     'too-many-dead': 'With so many nodes away the network may be at fault',
     'whole-zone': 'A whole zone is away',
   }[waitsBecause];
@@ -98,7 +98,7 @@ function outlook(absent, copies) {
   if (reason) return `${reason}, so ${subject} is waited for. Start it again, or ${otherWay}.`;
   if (evictedInSeconds === undefined) return '';
   const seconds = evictedInSeconds - (Date.now() - toldAt) / 1000;
-  return `If ${subject} stays away for ${duration(seconds)} more, the other nodes make new copies.`;
+  return `If ${subject} stays away for ${duration(seconds)} more, the other nodes make new replicas.`;
 }
 
 function suspect({ nodes }) {
@@ -111,24 +111,24 @@ function suspect({ nodes }) {
 }
 
 function damaged({ repair }) {
-  const text = 'The nodes replace it from a good copy, if there is one. If this stays, run kepler scrub.';
+  const text = 'The nodes replace it from a good replica, if there is one. If this stays, run kepler scrub.';
   return repair?.damagedCopies > 0
-    && say('warn', `${plural(repair.damagedCopies, 'copy is', 'copies are')} damaged`, text);
+    && say('warn', `${plural(repair.damagedCopies, 'replica is', 'replicas are')} damaged`, text);
 }
 
 /** Says how many copies the chunks have that lack some. */
 export const copiesLeft = (repair, copies) =>
-  (copies === 3 && repair.lastCopyChunks === 0 ? 'two copies' : 'too few copies');
+  (copies === 3 && repair.lastCopyChunks === 0 ? 'two replicas' : 'too few replicas');
 
 function lacking({ repair, copies }) {
-  const left = copiesLeft(repair, copies).replace('two copies', '$& instead of three');
+  const left = copiesLeft(repair, copies).replace('two replicas', '$& instead of three');
   return `${plural(repair.lackingChunks, 'chunk still has', 'chunks still have')} ${left}. ${GOES_ON}`;
 }
 
 function healing(facts) {
   const { repair, cause } = facts;
   return repair?.kind === 'repair' && cause?.role === 'gone'
-    && say('move', `${cause.label} is gone; its copies are being made anew`, lacking(facts));
+    && say('move', `${cause.label} is gone; its replicas are being rebuilt`, lacking(facts));
 }
 
 /** Whether all nodes say that the data that moves lacks no copy. */
@@ -139,17 +139,17 @@ function moving({ repair, nodes, cause, copies }) {
   const mover = nodes.find(member => member.role === 'draining') ?? cause;
   const title = mover ? `${mover.label} is ${mover.owner ? 'taking' : 'handing'} over its share` : 'Data is moving';
   const isSure = onlyMoves(repair) && mover?.state === 'alive';
-  return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing go on while data moves.`);
+  return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing continue while data moves.`);
 }
 
 function fullDisk({ nodes }) {
   const full = nodes.filter(member => member.diskFull);
   const title = `The ${verb(full, 'disk', 'disks')} of ${names(full)} ${verb(full, 'is', 'are')} nearly full`;
-  return full.length > 0 && say('warn', title, 'New files may get a copy less. Delete files or add a node.');
+  return full.length > 0 && say('warn', title, 'New files may get one replica fewer. Delete files or add a node.');
 }
 
 function catchingUp(facts) {
-  return facts.repair?.kind === 'repair' && say('move', 'Missing copies are being made', lacking(facts));
+  return facts.repair?.kind === 'repair' && say('move', 'Missing replicas are being rebuilt', lacking(facts));
 }
 
 function backupBehind({ mirrors }) {
@@ -163,17 +163,17 @@ function backupBehind({ mirrors }) {
 
 function checking({ repair, nodes }) {
   if (repair?.complete) return null;
-  if (!repair) return say('plain', 'Checking the copies', 'This node has not told of them yet.');
+  if (!repair) return say('plain', 'Checking the replicas', 'This node has not reported them yet.');
   const busy = nodes.filter(member => repair.checking.includes(member.id));
   const answered = `${nodes.length - repair.silent.length} of ${plural(nodes.length, 'node')} have answered.`;
-  const comparing = busy.length > 0 ? ` ${names(busy)} ${verb(busy, 'is', 'are')} still comparing copies.` : '';
-  return say('plain', 'Checking the copies', answered + comparing);
+  const comparing = busy.length > 0 ? ` ${names(busy)} ${verb(busy, 'is', 'are')} still comparing replicas.` : '';
+  return say('plain', 'Checking the replicas', answered + comparing);
 }
 
 function fewNodes({ copies, replicationFactor }) {
   const text = `Start more nodes: it takes ${replicationFactor} to keep that many.`;
   return copies < replicationFactor
-    && say('plain', `Every file has ${copies} of its ${replicationFactor} copies`, text);
+    && say('plain', `Every file has ${copies} of its ${replicationFactor} replicas`, text);
 }
 
 function calm({ nodes, copies }) {

@@ -14,12 +14,12 @@ const ANSWER_LINES = [{ field: 'slowMillis', name: 'Slowest 1 %' }];
 
 const DRAIN = {
   verb: 'Drain', button: 'Drain…', method: 'POST', route: 'drain',
-  outcome: 'It hands its share to the other nodes and then leaves the cluster. Every file keeps its copies meanwhile. '
+  outcome: 'It hands its share to the other nodes and then leaves the cluster. Every file keeps its replicas meanwhile. '
     + 'Switch it off only when it is shown as gone.',
 };
 const EVICT = {
   verb: 'Evict', button: 'Evict now…', method: 'POST', route: 'evict',
-  outcome: 'The other nodes stop waiting for it, take over its share and make its copies anew. '
+  outcome: 'The other nodes stop waiting for it, take over its share and rebuild its replicas. '
     + 'If it comes back, it joins again, and the data moves once more.',
 };
 const KEEP = { button: 'Stop draining', method: 'DELETE', route: 'drain' };

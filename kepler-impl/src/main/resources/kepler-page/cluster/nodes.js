@@ -23,7 +23,7 @@ const COLUMNS = [
   { name: 'Share', kind: 'right', ...largestFirst(member => member.share) },
   { name: 'Disk', ...largestFirst(member => member.fullness) },
   { name: 'Traffic', kind: 'wide' },
-  { name: 'Answers in', kind: 'right wide', ...largestFirst(answerMillis) },
+  { name: 'Latency', kind: 'right wide', ...largestFirst(answerMillis) },
 ];
 
 export function Nodes({ state, chosen, toggle }) {

@@ -127,7 +127,7 @@ function storedBytes(state) {
 }
 
 function Heart({ state, work, isSmall }) {
-  const kept = state.isLive && state.repair?.complete ? `in ${plural(copiesOf(state), 'copy', 'copies')}` : 'stored';
+  const kept = state.isLive && state.repair?.complete ? `in ${plural(copiesOf(state), 'replica', 'replicas')}` : 'stored';
   return html`
     <g class="heart ${isSmall ? 'small' : ''}">
       <text class="big" y=${isSmall ? 0 : -4}>${bytes(work ? work.leftBytes : storedBytes(state))}</text>

@@ -31,8 +31,8 @@ async function command(path, query) {
 export function Work({ state, work }) {
   const { totalBytes, leftBytes, paused } = work;
   const cost = work.kind === 'repair'
-    ? `These files have ${copiesLeft(work, copiesOf(state))} until you go on.`
-    : `${onlyMoves(work) ? 'Nothing is missing' : 'No copy is made'} while this waits.`;
+    ? `These files have ${copiesLeft(work, copiesOf(state))} until you resume.`
+    : `${onlyMoves(work) ? 'Nothing is missing' : 'No replica is made'} while this waits.`;
   return html`
     <section class="work" aria-label="Copying">
       <div class="work-what num">
@@ -45,7 +45,7 @@ export function Work({ state, work }) {
         ${may('operate') && html`
           <${Limit} current=${work.capBytesPerSecond}/>
           <button class="quiet" title=${cost} onClick=${() => command(paused ? 'queue/resume' : 'queue/pause')}>
-            <${Icon} name=${paused ? 'play' : 'pause'}/>${paused ? 'Go on' : 'Pause'}
+            <${Icon} name=${paused ? 'play' : 'pause'}/>${paused ? 'Resume' : 'Pause'}
           </button>`}
       </div>
     </section>`;

@@ -100,7 +100,7 @@ function askForFolder(bucket, prefix) {
       </select>
     </label>
     <${Field} label="Folder" name="folder" defaultValue=${prefix} placeholder="None"/>
-    <small>A copy takes no room on the disks.</small>`;
+    <small>The copy of a large file takes no disk space.</small>`;
   const accept = ({ folder, ...place }) => ({ ...place, prefix: folder === prefix ? prefix : asPrefix(folder) });
   return ask(FormDialog, { title: 'Copy to…', action: 'Copy', fields, accept });
 }

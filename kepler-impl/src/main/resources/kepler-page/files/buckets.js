@@ -80,7 +80,7 @@ export function FirstBucket() {
     return html`
       <div class="empty">
         <${Orbit}/><h1>There is no bucket for your key</h1>
-        <p>Whoever runs this cluster can give it the right to one: <span class="code">kepler access change</span></p>
+        <p>Whoever runs this cluster can give it permission for one: <span class="code">kepler access change</span></p>
       </div>`;
   }
   return html`

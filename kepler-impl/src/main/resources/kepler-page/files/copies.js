@@ -44,7 +44,7 @@ const Holders = ({ copies }) => copies.toSorted((a, b) => byLabel(a.node, b.node
 function shortage(short, total) {
   const fewest = liveCopies(worstOf(short)).length;
   const worst = short.filter(chunk => liveCopies(chunk).length === fewest);
-  const copies = ['no copy', 'one copy', 'two copies'][fewest] ?? `${fewest} copies`;
+  const copies = ['no replica', 'one replica', 'two replicas'][fewest] ?? `${fewest} replicas`;
   const isAway = worst.some(chunk => chunk.copies.some(copy => copy.state === 'unknown'));
   const away = fewest === 2
     ? 'The third belongs on a node that does not answer.'
@@ -141,7 +141,7 @@ export function Copies({ file }) {
   const { value, error } = useCopies(file);
   return html`
     <section class="copies">
-      <h3>Copies</h3>
+      <h3>Replicas</h3>
       ${!value && html`<p>${error?.message ?? 'Asking the nodes…'}</p>`}
       ${value && (value.chunks.length > 0
         ? html`<${ChunkMap} ...${value}/>`

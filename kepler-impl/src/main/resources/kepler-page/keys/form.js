@@ -24,7 +24,7 @@ export const KeyFields = ({ name, rights, expiresAt, disabled }) => html`
       ${LIFETIMES.map(([words, days]) => html`<option value=${days}>for ${words}</option>`)}
     </select>
   </label>
-  <${Tick} name="operate" defaultChecked=${rights?.operate}>May operate the cluster, and give itself every right<//>
+  <${Tick} name="operate" defaultChecked=${rights?.operate}>May operate the cluster, and give itself every permission<//>
   ${name && html`<${Tick} name="disabled" defaultChecked=${disabled}>Disabled<//>`}`;
 
 function endOf(days, before) {

@@ -16,11 +16,11 @@ export function KeysView() {
   const content = () => {
     if (!session.state.token) {
       return html`
-        <p>This cluster has no secret, so the page works without a key. Access keys need the operator's key, which lies
+        <p>This cluster has no secret, so the console works without a key. Access keys need the operator's key, which lies
           on the node's machine in <span class="code">DATA_DIR/admin.key</span>.</p>
         <button class="main" onClick=${() => session.update({ needsKey: true })}>Sign in</button>`;
     }
-    return may('operate') ? html`<${KeyList}/>` : html`<p>Your key lacks the right to operate the cluster.</p>`;
+    return may('operate') ? html`<${KeyList}/>` : html`<p>Your key lacks the permission to operate the cluster.</p>`;
   };
   return html`<main class="keys" id="main" tabindex="-1"><h1>Access keys</h1>${content()}</main>`;
 }
@@ -49,7 +49,7 @@ function KeyList() {
     </div>
     <table aria-label="Access keys" tabindex="-1" hidden=${keys.length === 0}>
       <thead><tr>
-        <th scope="col">Name and id</th><th scope="col">Rights</th><th scope="col">End</th>
+        <th scope="col">Name and id</th><th scope="col">Permissions</th><th scope="col">End</th>
         <th scope="col"><span class="unseen">Actions</span></th>
       </tr></thead>
       <tbody>${keys.map(key => html`<${Row} key=${key.id} accessKey=${key} note=${note}/>`)}</tbody>

@@ -46,7 +46,7 @@ function ConnectionBanner() {
   }
   return leftLabel && html`
     <${Banner} title="${leftLabel} does not answer." onClose=${() => connection.update({ leftLabel: null })}>
-      This page goes on through ${label}; your uploads go on where they were.
+      The console continues through ${label}; your uploads resume where they were.
     <//>`;
 }
 

@@ -36,9 +36,9 @@ export function Receipt({ file }) {
       setCopies(known());
     }
   }, []);
-  const rest = wanted === 3 && copies === 2 ? ', the third copy follows' : ', more copies follow';
+  const rest = wanted === 3 && copies === 2 ? ', the third replica follows' : ', more replicas follow';
   return html`
-    <span class="dots" role="img" aria-label="${copies} of ${wanted} copies">
+    <span class="dots" role="img" aria-label="${copies} of ${wanted} replicas">
       ${Array.from({ length: wanted }, (_, index) => html`<i class=${index < copies ? 'on' : ''}></i>`)}
     </span>
     <span class="up-says num">

@@ -24,7 +24,7 @@ function paceOf(active, { bytesPerSecond }) {
 function sentenceOf(upload) {
   const progress = `${bytes(upload.doneBytes)} of ${bytes(upload.size)}`;
   if (upload.error) return upload.error.message;
-  if (upload.state === 'interrupted') return `Choose the file again to go on at ${percent(shareOf([upload]))}`;
+  if (upload.state === 'interrupted') return `Choose the file again to resume at ${percent(shareOf([upload]))}`;
   if (upload.state === 'paused') return `Paused at ${progress}`;
   if (!upload.transfer) return 'Waiting';
   if (connection.state.lostAt) return `Waiting for a node at ${progress}`;
@@ -47,7 +47,7 @@ function choicesOf(upload) {
 function controlOf(upload) {
   const { state, name } = upload;
   if (upload.isActive) return { icon: 'pause', label: `Pause ${name}`, onClick: () => upload.pause() };
-  if (state === 'paused') return { icon: 'play', label: `Go on with ${name}`, onClick: () => upload.goOn() };
+  if (state === 'paused') return { icon: 'play', label: `Resume ${name}`, onClick: () => upload.goOn() };
   return state === 'failed' && { icon: 'again', label: `Try ${name} again`, onClick: () => upload.goOn() };
 }
 
@@ -96,7 +96,7 @@ function ButtonsForAll({ all, active, unfinished }) {
   return [
     active.length > 0
       ? button('Pause all', () => all.forEach(upload => upload.pause()))
-      : canGoOn && button('Go on with all', () => all.forEach(upload => upload.goOn())),
+      : canGoOn && button('Resume all', () => all.forEach(upload => upload.goOn())),
     active.length === 0 && unfinished.length > 1
       && button('Cancel all', () => unfinished.forEach(upload => upload.remove())),
     button('Clear finished', clearFinished),

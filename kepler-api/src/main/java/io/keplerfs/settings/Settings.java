@@ -90,14 +90,14 @@ public final class Settings {
             .means("TCP port for all other messages between nodes. 0 takes any free port");
     public static final Setting<List<String>> SEEDS = declare("seeds", LIST.checkedBy(Settings::checkSeeds), List.of())
             .means(
-                    "First nodes, as `host:gossip_port`, or one name for all. The default port is that of this node. Without seeds a node founds a cluster");
+                    "First nodes, as `host:gossip_port`, or one name for all. The default port is that of this node. Without seeds a node bootstraps a cluster");
     public static final Setting<Duration> FOUND_AFTER = declare("found-after", time(0), Duration.ofSeconds(30))
-            .means("Time after which the seeds that have met found a cluster, if they are no majority");
+            .means("Time after which the seeds that have met bootstrap a cluster, if they are no majority");
     public static final Setting<Integer> EXPECTED_NODES = declare("expected-nodes", number(0, 1000), 0)
             .means(
-                    "Nodes that must meet to found a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
+                    "Nodes that must meet to bootstrap a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
     public static final Setting<Integer> REPLICATION_FACTOR = declare("replication-factor", number(1, 7), 3)
-            .means("Number of copies of each file, 1 to 7. The first node of a cluster decides");
+            .means("Number of replicas of each file, 1 to 7. The first node of a cluster decides");
     public static final Setting<Integer> CHUNK_SIZE = declare(
                     "chunk-size-bytes", "CHUNK_SIZE_MB", CHUNK_BYTES, 4 * MEBIBYTE)
             .means("Largest chunk, 64 KiB to 64 MiB", "In MiB");
@@ -147,7 +147,7 @@ public final class Settings {
     }
 
     public static final Setting<String> ZONE = declare("zone", FREE_TEXT.checkedBy(Settings::checkZone), "")
-            .means("Failure zone, such as a rack or data centre. Copies are spread over zones first");
+            .means("Failure zone, such as a rack or data centre. Replicas are spread over zones first");
     public static final Setting<Integer> WEIGHT =
             declare("weight", number(1, 100), 1).means("Share of data relative to other nodes, 1 to 100");
     public static final Setting<List<String>> CLUSTER_SECRETS = declare(
@@ -170,7 +170,7 @@ public final class Settings {
     public static final Setting<Path> NODE_TLS_KEY =
             declare("node-tls.key", PATH, null).means("PEM file with the private key of that certificate");
     public static final Setting<Path> NODE_TLS_CA = declare("node-tls.authorities", "NODE_TLS_CA", PATH, null)
-            .means("PEM file with the authorities from which other nodes need a certificate");
+            .means("PEM file with the CAs from which other nodes need a certificate");
 
     public static final Setting<HttpAccess> HTTP_ACCESS = group("http-access", HttpAccess.DEFAULT);
 
@@ -207,7 +207,7 @@ public final class Settings {
     public static final Setting<Integer> MINIMUM_OWNERS = declare("minimum-owners", number(1, 7), null)
             .byDefault("replication factor")
             .means(
-                    "Nodes that must keep data when others are drained or evicted, 1 to the replication factor. With fewer nodes than copies, each has one copy. The same on every node");
+                    "Nodes that must keep data when others are drained or evicted, 1 to the replication factor. With fewer nodes than replicas, each has one replica. The same on every node");
     public static final Setting<Duration> CONFLICT_RETENTION = declare(
                     "conflict-retention", NONE, POSITIVE_TIME, Duration.ofDays(7))
             .means("Time for which the losing version of a conflict is kept");
@@ -224,10 +224,11 @@ public final class Settings {
             .means("Time between two probes of the failure detector");
     public static final Setting<Duration> PROBE_TIMEOUT = declare("probe-timeout", NONE, PROBE_TIME, null)
             .byDefault("by network", values -> NETWORK.get(values).probeTimeout())
-            .means("Time that a direct probe waits for its answer");
+            .means("Time that a direct probe waits for its response");
     public static final Setting<Duration> STOP_DELAY = declare(
                     NONE, "STOP_DELAY_S", Kind.seconds(0, 3600), Duration.ZERO)
-            .means("Time for which the node serves on after SIGTERM, up to an hour. `/health/ready` is 503 meanwhile");
+            .means(
+                    "Time for which the node keeps serving after SIGTERM, up to an hour. `/health/ready` is 503 meanwhile");
 
     public static final Setting<List<String>> BUCKETS = declare(
                     "buckets", "INITIAL_BUCKETS", LIST.checkedBy(Settings::checkBuckets), List.of())

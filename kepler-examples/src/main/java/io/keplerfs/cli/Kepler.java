@@ -64,6 +64,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
@@ -217,6 +218,8 @@ public final class Kepler implements Runnable {
         }
         kepler.getCommandSpec().usageMessage().exitCodeList(exitCodes);
         kepler.getCommandSpec().mixinStandardHelpOptions(true);
+        kepler.getCommandSpec().usageMessage().commandListHeading("");
+        kepler.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new CommandGroups());
         kepler.getSubcommands()
                 .values()
                 .forEach(command -> withHelp(command.getCommandSpec())

@@ -37,11 +37,11 @@ import picocli.CommandLine.Parameters;
 /** Makes, shows, changes and removes access keys: {@code kepler access}. */
 @Command(
         name = "access",
-        description = "Makes, lists, changes or removes the keys with which clients call the cluster.",
+        description = "Creates, lists, changes or removes the access keys of clients.",
         footer = {
             "",
             "BUCKETS are names, or the start of names and a star, separated by commas. 'change' replaces the buckets of",
-            "each right that you name, and keeps the other rights.",
+            "each permission that you name, and keeps the others.",
             "",
             "Examples:",
             "  kepler access new app --read 'logs-*' --write uploads   print a new key, which is shown only once",
@@ -85,7 +85,7 @@ public final class AccessCommand extends ClientCommand {
     @Option(
             names = "--operate",
             negatable = true,
-            description = "The key may change keys, secrets, members and repair, and so give itself any right.")
+            description = "The key may change keys, secrets, members and repair, and so give itself any permission.")
     private @Nullable Boolean operate;
 
     @Option(

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         description = {
-            "Removes a live node from the cluster without losing a copy.",
+            "Removes a live node from the cluster without losing a replica.",
             "The node hands over its data to the other nodes, and is removed when they have everything. Then stop it."
         },
         footer = {

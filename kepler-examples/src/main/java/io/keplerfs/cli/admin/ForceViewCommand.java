@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         name = "force-view",
         description = {
             "LOSES DATA. Continues with the surviving nodes after a majority was lost for good.",
-            "Every write without a copy on the survivors is lost, even if it was acknowledged. Lost nodes that "
+            "Every write without a replica on the survivors is lost, even if it was acknowledged. Lost nodes that "
                     + "return join as "
                     + "new members.",
             "Run the command once, on one survivor. Never run it while the other nodes can still be running behind "

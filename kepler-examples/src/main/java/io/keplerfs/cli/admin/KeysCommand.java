@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "keys",
         description =
-                "Makes a cluster secret, or shows and changes those of one running node. For keys of clients see 'access'.",
+                "Creates a cluster secret, or shows and rotates those of one running node. For keys of clients see 'access'.",
         footer = {
             "",
             "  (umask 077; kepler keys new > new-secret.txt)   make a secret, which needs no node",

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "  kepler mirror add photos offsite       copy all files, and then each change",
             "  kepler mirror list [BUCKET [TARGET]]   with --failed, the keys that targets have refused",
             "  kepler mirror pause photos offsite",
-            "  kepler mirror resume photos offsite    go on, and try the failed keys again",
+            "  kepler mirror resume photos offsite    continue, and retry the failed keys",
             "  kepler mirror remove photos offsite    the copy stays at the target",
             "",
             "These talk to the target themselves, and exit with 1 if a file needs a look:",

@@ -31,10 +31,10 @@ import picocli.CommandLine.Parameters;
 /** Shows which nodes should store a file, and which do: {@code kepler owners}. */
 @Command(
         name = "owners",
-        description = "Shows which nodes own a file and its chunks, and which of them have a copy.",
+        description = "Shows which nodes own a file and its chunks, and which of them have a replica.",
         footer = {
             "",
-            "LACKS: owners without a good copy. SILENT: owners that do not answer. ALSO ON: other nodes with a copy.",
+            "LACKS: owners without a good replica. SILENT: unreachable owners. ALSO ON: other nodes with a replica.",
             "",
             "Example:",
             "  kepler owners reports/2026/q3.pdf"

@@ -29,14 +29,14 @@ import picocli.CommandLine.Parameters;
 /** Shows and controls the repair jobs of all nodes: {@code kepler repair}. */
 @Command(
         name = "repair",
-        description = "Shows and controls the background jobs that restore missing and damaged copies.",
+        description = "Shows and controls the background jobs that restore missing and damaged replicas.",
         footer = {
             "",
-            "LACK A COPY: chunks with fewer copies than wanted, as far as the node knows. Two nodes can report the "
+            "LACK A COPY: chunks with fewer replicas than wanted, as far as the node knows. Two nodes can report the "
                     + "same chunk.",
             "",
             "Examples:",
-            "  kepler repair                     show missing copies and the progress of every job",
+            "  kepler repair                     show missing replicas and the progress of every job",
             "  kepler repair --wait              wait until no copy is missing",
             "  kepler repair throttle 20MB       limit each node to 20 MB/s until it restarts",
             "  kepler repair pause queue --node node-c",
@@ -79,7 +79,7 @@ public final class RepairCommand extends ClientCommand {
     @Option(
             names = "--wait",
             description =
-                    "Wait until all copies are made, and show the progress. Fails if a node does not answer for a "
+                    "Wait until no replica is missing, and show the progress. Fails if a node does not answer for a "
                             + "minute.")
     private boolean wait;
 

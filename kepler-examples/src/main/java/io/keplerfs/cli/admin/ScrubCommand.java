@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 /** Controls the scrub job of every node, as {@code kepler repair} does for all jobs: {@code kepler scrub}. */
 @Command(
         name = "scrub",
-        description = "Shows and controls the scrub, which reads every chunk on disk to find damaged copies.",
+        description = "Shows and controls the scrub, which reads every chunk on disk to find damaged replicas.",
         footer = {
             "",
             "Examples:",

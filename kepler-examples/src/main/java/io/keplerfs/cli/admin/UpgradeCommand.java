@@ -22,13 +22,13 @@ import picocli.CommandLine.Parameters;
         description = "Shows the release of each node, and holds or raises the format level of the cluster.",
         footer = {
             "",
-            "Nodes can go back to the older release until the level rises. It rises by itself when every node has run",
+            "You can downgrade to the older release until the level rises. It rises automatically when every node has run",
             "a newer release for a day.",
             "",
             "  kepler upgrade status   show the level, and what it waits for",
-            "  kepler upgrade hold     keep the level from rising by itself",
+            "  kepler upgrade hold     keep the level from rising automatically",
             "  kepler upgrade resume   lift the hold",
-            "  kepler upgrade finish   raise the level now. There is no way back"
+            "  kepler upgrade finish   raise the level now, which rules out a downgrade"
         })
 public final class UpgradeCommand extends ClientCommand {
     @Parameters(

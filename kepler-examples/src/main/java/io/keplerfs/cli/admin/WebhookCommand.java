@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  kepler webhook add photos thumbnails --events put --prefix in/ --suffix .jpg",
             "  kepler webhook list [BUCKET [TARGET]]              with --failed, the keys whose events were refused",
             "  kepler webhook pause photos thumbnails",
-            "  kepler webhook resume photos thumbnails            go on, and try the failed keys again",
+            "  kepler webhook resume photos thumbnails            continue, and retry the failed keys",
             "  kepler webhook resume photos thumbnails --from now  after its cursor has expired",
             "  kepler webhook remove photos thumbnails"
         })

@@ -81,7 +81,7 @@ public final class BenchCommand implements Callable<Integer> {
             names = {"-t", "--target"},
             paramLabel = "TARGET",
             description =
-                    "The store to measure, see below. Several take turns, and the first is compared with each other one. Default: local.")
+                    "The store to measure, see below. Several alternate, and the first is compared with each other one. Default: local.")
     private List<String> targetLines = new ArrayList<>();
 
     @Option(names = "--url", paramLabel = "URL[,URL...]", description = "Short for a first target 'http url=URL'.")

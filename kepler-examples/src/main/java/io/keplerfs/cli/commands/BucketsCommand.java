@@ -79,7 +79,8 @@ public final class BucketsCommand extends ClientCommand {
             names = "--set-quota",
             paramLabel = "BUCKET",
             converter = Conversions.BucketName.class,
-            description = "Replace the quota of this bucket by --max-size and --max-files. It needs the right operate.")
+            description =
+                    "Replace the quota of this bucket by --max-size and --max-files. It needs the operate permission.")
     private List<String> toLimit = new ArrayList<>();
 
     @Option(
@@ -95,7 +96,7 @@ public final class BucketsCommand extends ClientCommand {
             names = "--clear-quota",
             paramLabel = "BUCKET",
             converter = Conversions.BucketName.class,
-            description = "Remove the quota of this bucket. It needs the right operate.")
+            description = "Remove the quota of this bucket. It needs the operate permission.")
     private List<String> toFree = new ArrayList<>();
 
     @Option(

@@ -31,9 +31,9 @@ public abstract class ClientCommand implements Callable<Integer> {
     @Option(
             names = "--url",
             paramLabel = "URL[,URL...]",
-            description = "HTTP addresses of one or more nodes. If one does not answer, the next is tried. "
+            description = "HTTP addresses of one or more nodes. If one is unreachable, the next is tried. "
                     + "The key is KEPLER_KEY, else the root key of CLUSTER_SECRET. "
-                    + "For https, KEPLER_CA_FILE names the PEM file of a private authority. "
+                    + "For https, KEPLER_CA_FILE names the PEM file of a private CA. "
                     + "Default: " + DEFAULT_NODE + ".")
     private String url = "";
 

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
         name = "du",
         description = {
             "Shows how many files and bytes folders hold.",
-            "It counts the current version of each file once, whatever its copies take on the disks."
+            "It counts the current version of each file once, whatever its replicas take on the disks."
         },
         footer = {
             "",

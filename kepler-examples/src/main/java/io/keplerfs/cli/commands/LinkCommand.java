@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** Prints a signed link to one file: {@code kepler link}. */
 @Command(
         name = "link",
-        description = "Prints an address at which anybody can read one file for a while, without a key.",
+        description = "Prints a signed link at which anybody can read one file for a while, without a key.",
         footer = {
             "",
             "The link ends early if the key that made it is revoked.",

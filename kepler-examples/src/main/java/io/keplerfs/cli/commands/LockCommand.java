@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "If the command loses the lock during a long pause, its late writes are then refused (exit code 4).",
             "",
             "SIGTERM and Ctrl-C stop the command and its children too, and release the lock when they have ended.",
-            "After kill -9 of this process, the command goes on, and the lock expires after its ttl. Only the fencing",
+            "After kill -9 of this process, the command continues, and the lock expires after its ttl. Only the fencing",
             "token protects files then. On Linux, the lock is also held for the background processes of the command.",
             "",
             "Example:",

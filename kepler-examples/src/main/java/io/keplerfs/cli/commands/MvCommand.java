@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "mv",
         description =
-                "Renames a file or a folder: copies each file without moving a byte, then deletes the version that was copied.",
+                "Renames a file or a folder: makes a server-side copy of each file, then deletes the version that was copied.",
         footer = {
             "",
             "If it breaks off, both names may exist. Then run it again.",

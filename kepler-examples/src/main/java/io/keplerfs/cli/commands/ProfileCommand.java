@@ -67,10 +67,7 @@ public final class ProfileCommand implements Callable<Integer> {
     @Option(names = "--key", hidden = true)
     private Optional<String> visibleKey = Optional.empty();
 
-    @Option(
-            names = "--ca-file",
-            paramLabel = "FILE",
-            description = "The PEM file of a private authority. '' removes it.")
+    @Option(names = "--ca-file", paramLabel = "FILE", description = "The PEM file of a private CA. '' removes it.")
     private Optional<Path> caFile = Optional.empty();
 
     @Mixin

@@ -103,7 +103,7 @@ public final class PutCommand extends ClientCommand {
     @Option(
             names = "--resume",
             description =
-                    "Go on with an upload of the same file that broke off, if there is one. It keeps its condition unless you give another. Files above 64 MiB are sent in parts, which the cluster keeps for 7 days.")
+                    "Continue an interrupted upload of the same file, if there is one. It keeps its condition unless you give another. Files above 64 MiB are multipart uploads, which the cluster keeps for 7 days.")
     private boolean resume;
 
     @Option(

@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "restore",
         description =
-                "Brings a bucket, a folder or a file back to an earlier time. It needs a bucket that keeps versions. "
-                        + "No byte moves, and no version is removed.",
+                "Restores a bucket, a folder or a file to a point in time. It needs a bucket that keeps versions. "
+                        + "It makes server-side copies, and no version is removed.",
         footer = {
             "",
             "Examples:",

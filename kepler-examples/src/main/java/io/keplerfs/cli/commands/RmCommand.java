@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         name = "rm",
         description = {
             "Deletes files or folders. Succeeds for files that do not exist.",
-            "They are gone for good, unless their bucket keeps versions."
+            "They are gone permanently, unless their bucket keeps versions."
         },
         footer = {"", "Examples:", "  kepler rm reports/2026/draft.pdf", "  kepler rm -r reports/2025/ --dry-run"})
 public final class RmCommand extends ClientCommand {
@@ -63,7 +63,7 @@ public final class RmCommand extends ClientCommand {
     @Option(
             names = "--version",
             paramLabel = "ID",
-            description = "Remove this version or marker for good, as 'kepler versions' shows it.")
+            description = "Remove this version or delete marker permanently, as 'kepler versions' shows it.")
     private Optional<VersionId> version = Optional.empty();
 
     @Option(
@@ -86,7 +86,7 @@ public final class RmCommand extends ClientCommand {
 
     @Option(
             names = "--versions",
-            description = "With -r, also remove older versions, markers, conflicts and unfinished uploads for good.")
+            description = "With -r, also remove older versions, delete markers, conflicts and unfinished uploads.")
     private boolean versions;
 
     public RmCommand(CommandEnvironment environment) {

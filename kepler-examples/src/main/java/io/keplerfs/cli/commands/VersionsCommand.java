@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
             "  kepler buckets --keep-versions reports   from now on, keep what is replaced or deleted",
             "  kepler versions reports/2026/",
             "  kepler get reports/2026/q3.pdf --version ID",
-            "  kepler rm reports/2026/q3.pdf --version ID   remove a version, or undo the delete of a marker"
+            "  kepler rm reports/2026/q3.pdf --version ID   remove a version, or a delete marker to undo a delete"
         })
 public final class VersionsCommand extends ClientCommand {
     @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Bucket, and optionally the start of the keys.")

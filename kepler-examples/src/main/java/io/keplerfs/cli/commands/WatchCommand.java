@@ -21,13 +21,13 @@ import picocli.CommandLine.Parameters;
         name = "watch",
         description = {
             "Prints each put and delete in a bucket, until you stop it.",
-            "It waits while no node answers, and then goes on without a gap. A change may come twice."
+            "It waits while no node responds, and then continues without a gap. A change may come twice."
         },
         footer = {
             "",
             "Examples:",
             "  kepler watch photos/incoming/",
-            "  kepler watch photos --json --cursor \"$last\"   go on behind the change that had this cursor"
+            "  kepler watch photos --json --cursor \"$last\"   continue after the change that had this cursor"
         })
 public final class WatchCommand extends ClientCommand {
     @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Bucket, and optionally the start of the keys.")

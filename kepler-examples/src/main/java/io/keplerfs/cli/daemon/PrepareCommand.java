@@ -34,7 +34,7 @@ import picocli.CommandLine.Command;
         name = "prepare",
         description = {
             "Makes the class archive, with which nodes and commands start sooner.",
-            "The launcher does so by itself at the first start of a node. Use this command when you build an image.",
+            "The launcher does so automatically at the first start of a node. Use this command when you build an image.",
             "It loads three temporary nodes on loopback. Without the launcher, options of the JVM must record that."
         },
         footer = {"", "Examples:", "  kepler prepare", "  KEPLER_CACHE_DIR=/opt/kepler/cache kepler prepare"})

@@ -690,7 +690,9 @@ class ClientCommandsTest {
     @Test
     void helpNamesEveryCommandAndExitCode() {
         assertThat(terminal.run("--help").out())
-                .contains("Exit codes:", "6 ", "may still appear", "completion", "bench", "demo");
+                .contains("Exit codes:", "6 ", "may still appear", "completion", "bench", "demo")
+                .containsSubsequence(
+                        "Start:", "  demo ", "Back up and recover:", "  mirror ", "Other commands:", "  bench ");
         assertThat(terminal.run("--version").out()).startsWith("kepler ");
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Watches real nodes in the Cluster view while they die, return, join and leave. */
 @Tag("long")
 class ClusterPageIT {
-    static final String CALM = "Every file has its 3 copies";
+    static final String CALM = "Every file has its 3 replicas";
 
     @TempDir
     Path home;
@@ -66,7 +66,7 @@ class ClusterPageIT {
         System.out.println("page.dead_after_millis: " + (System.nanoTime() - killedNanos) / 1_000_000);
         assertThat(browser.evaluate("[...headlines].join()").getAsString())
                 .contains("node-d is silent", "up to 24 seconds");
-        browser.awaitText(".headline", "min more, the other nodes make new copies")
+        browser.awaitText(".headline", "min more, the other nodes make new replicas")
                 .awaitText(".trouble", "1");
         check(browser.awaitText(".events", "node-d is dead"), "dead");
         victim.start();
@@ -78,16 +78,16 @@ class ClusterPageIT {
         nodes.forget(victim);
         slowDownCopies(nodes);
         // Until then the row of the node moves, and a click could hit another one.
-        browser.awaitText(".headline", "min more, the other nodes make new copies")
+        browser.awaitText(".headline", "min more, the other nodes make new replicas")
                 .click("node-d")
                 .click("Evict now…")
-                .awaitText("dialog", "make its copies anew")
+                .awaitText("dialog", "rebuild its replicas")
                 .click("Evict");
-        browser.signIn(operatorKey(nodes.b())).awaitText("h1", "node-d is gone; its copies are being made anew");
+        browser.signIn(operatorKey(nodes.b())).awaitText("h1", "node-d is gone; its replicas are being rebuilt");
         browser.awaitElement(".flows path[d^=M]").screenshot("real-repair");
-        browser.click("Pause").awaitText(".work", "These files have two copies until you go on");
+        browser.click("Pause").awaitText(".work", "These files have two replicas until you resume");
         check(browser, "paused");
-        browser.click("Go on").awaitText(".work", "between all nodes");
+        browser.click("Resume").awaitText(".work", "between all nodes");
         finishWork(browser, nodes);
     }
 
@@ -123,7 +123,7 @@ class ClusterPageIT {
         try (Daemons nodes = Daemons.start(home, 1);
                 Browser browser = new Browser(nodes.all())) {
             browser.open(nodes.a().url() + "/#/keys").click("Sign in").click("Go back without a key");
-            browser.awaitText(".keys", "admin.key").click("Cluster").awaitText("h1", "One node, one copy");
+            browser.awaitText(".keys", "admin.key").click("Cluster").awaitText("h1", "One node, one replica");
             check(browser.awaitText("pre", "SEEDS=127.0.0.1:" + nodes.a().port("GOSSIP_PORT")), "one-node");
             nodes.join("node-b");
             nodes.join("node-c");
@@ -133,9 +133,11 @@ class ClusterPageIT {
             damageAllCopies(browser, nodes);
 
             nodes.c().terminate();
-            check(browser.awaitText(".headline", "Three copies need three nodes, so it is waited for"), "three-nodes");
+            check(
+                    browser.awaitText(".headline", "Three replicas need three nodes, so it is waited for"),
+                    "three-nodes");
             nodes.a().kill();
-            browser.awaitText(".headline", "This page waits for news");
+            browser.awaitText(".headline", "The console waits for news");
         }
     }
 
@@ -156,7 +158,7 @@ class ClusterPageIT {
                     .repair()
                     .startAsync(RepairJob.SCRUB, List.of())
                     .join();
-            browser.awaitText("h1", "3 copies are damaged");
+            browser.awaitText("h1", "3 replicas are damaged");
         }
     }
 

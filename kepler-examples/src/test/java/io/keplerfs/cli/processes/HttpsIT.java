@@ -61,7 +61,7 @@ class HttpsIT {
 
             first.terminate();
 
-            browser.awaitText(".banner", "This page goes on through node-b");
+            browser.awaitText(".banner", "The console continues through node-b");
         }
     }
 

@@ -15,17 +15,17 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeClusterPageIT {
     /** What happens to a calm cluster, and what the page says then. */
     private static final List<List<String>> SENTENCES = List.of(
-            List.of("madeUp.repair({silent: ['n4']})", "Checking the copies 29 of 30 nodes have answered."),
+            List.of("madeUp.repair({silent: ['n4']})", "Checking the replicas 29 of 30 nodes have answered."),
             List.of("madeUp.repair({checking: ['n4']})", "node-004 is still comparing"),
-            List.of("madeUp.repair({damagedCopies: 2})", "2 copies are damaged"),
+            List.of("madeUp.repair({damagedCopies: 2})", "2 replicas are damaged"),
             List.of("madeUp.member(4, {diskFull: true})", "The disk of node-004 is nearly full"),
             List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is silent"),
-            List.of("madeUp.member(4, {state: 'dead'})", "two copies of everything are left"),
+            List.of("madeUp.member(4, {state: 'dead'})", "two replicas of everything are left"),
             List.of(
                     "madeUp.member(3, {state: 'left'}); madeUp.member(4, {state: 'dead'}); madeUp.member(3, {})",
-                    "Other copies may be missing too."),
+                    "Other replicas may be missing too."),
             List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'whole-zone'})", "A whole zone is away"),
-            List.of("madeUp.work('repair'); madeUp.repair({lastCopyChunks: 1})", "still have too few copies"),
+            List.of("madeUp.work('repair'); madeUp.repair({lastCopyChunks: 1})", "still have too few replicas"),
             List.of("madeUp.member(4, {role: 'draining', owner: false}); madeUp.work('move')", "is handing over"),
             List.of("madeUp.work('move', 'n6'); madeUp.repair({doubtfulChunks: 1})", "its share Reading and writing"),
             List.of("madeUp.member(2, {role: 'gone', owner: false})", "node-002 is not in the cluster"),

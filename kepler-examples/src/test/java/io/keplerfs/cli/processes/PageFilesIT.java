@@ -226,7 +226,7 @@ class PageFilesIT {
         bucket.put("a.txt", "second".getBytes(UTF_8));
         browser.devTools.call("Fetch.disable", Map.of());
 
-        browser.click("Go on with a.txt").click("Keep both");
+        browser.click("Resume a.txt").click("Keep both");
 
         awaitFiles("a.txt=second", "a (2).txt=first");
     }
@@ -271,7 +271,7 @@ class PageFilesIT {
         try (Browser other = new Browser(nodes.all())) {
             other.open(address(nodes.b())).drop(local("bob/plan.txt", "Bob")).awaitText(".uploads", "Safe on 3 disks");
         }
-        browser.click("Go on with plan.txt")
+        browser.click("Resume plan.txt")
                 .awaitText(".conflict", "Somebody else wrote this file in the meantime.")
                 .audit("files-race");
 
@@ -344,7 +344,7 @@ class PageFilesIT {
                 Files.writeString(file, "x", StandardOpenOption.WRITE), FileTime.fromMillis(1_000_000));
 
         browser.block()
-                .click("Go on with log")
+                .click("Resume log")
                 .awaitText(".uploads", "The file changed while it was sent. Upload it again.");
         awaitFiles();
     }
@@ -458,7 +458,7 @@ class PageFilesIT {
 
         openWith()
                 .click("large")
-                .awaitText(".copies", "1 of 800 chunks has two copies within reach.")
+                .awaitText(".copies", "1 of 800 chunks has two replicas within reach.")
                 .screenshot("files-cells");
         browser.clickOn(".cells .short").awaitText(".chunk", "Chunk 78,").assertAccessible("cells");
         assertThat(browser.evaluate("probe.all('.cells i').length").getAsInt()).isEqualTo(400);

@@ -332,7 +332,7 @@ class PageOperatingIT {
         check("followers");
 
         mirrors.remove("photos", "offsite");
-        browser.awaitText("h1", "One node, one copy").awaitGone(".followers");
+        browser.awaitText("h1", "One node, one replica").awaitGone(".followers");
     }
 
     @Test

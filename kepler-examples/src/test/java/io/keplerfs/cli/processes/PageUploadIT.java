@@ -126,13 +126,13 @@ class PageUploadIT {
 
         nodes.a().kill();
 
-        browser.block().awaitText(".banner", "node-a does not answer. This page goes on through node-");
+        browser.block().awaitText(".banner", "node-a does not answer. The console continues through node-");
         assertDownloadsEqual(files);
         assertFewPartsSentTwice("kill");
-        browser.awaitText(".done:last-child", "Safe on 2 disks, the third copy follows");
+        browser.awaitText(".done:last-child", "Safe on 2 disks, the third replica follows");
         browser.click("Choose none")
                 .click("jupiter.ser")
-                .awaitText(".copies", "have two copies within reach.")
+                .awaitText(".copies", "have two replicas within reach.")
                 .audit("files-node-lost");
 
         nodes.startAll();
@@ -150,7 +150,7 @@ class PageUploadIT {
 
         browser.reload()
                 .block()
-                .awaitText(".uploads", "Choose the file again to go on at")
+                .awaitText(".uploads", "Choose the file again to resume at")
                 .audit("files-interrupted");
         browser.chooseFile("Choose file…", lookAlike).awaitText(".interrupted", "This is another file");
         browser.chooseFile("Choose file…", file);
