@@ -22,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells scenarios of views that random runs meet too rarely. */
 @Tag("busy")
@@ -333,10 +335,12 @@ class ViewScenarioTest {
         assertThat(script.read(3, key)).isEqualTo("meanwhile");
     }
 
-    @Test
-    void theOwnersThatStayFinishAJoinIfTheNewNodeDiesOrIsStuck() {
+    /** The seed decides which owner loses its patience first. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    void theOwnersThatStayFinishAJoinIfTheNewNodeDiesOrIsStuck(long seed) {
         for (boolean dies : List.of(true, false)) {
-            ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
+            ViewScript script = new ViewScript(seed, 4, NEVER).form(0, 1, 2);
             script.network()
                     .courier((from, to, kind) ->
                             kind == MessageKind.SYNC_PULL && from.equals(id(3)) ? SimNetwork.Courier.LOST : 0);

@@ -261,10 +261,21 @@ public final class RegisterTransfer {
         if (ownership == null || ownership.stage() != asked) {
             return CompletableFuture.completedFuture(new WireWriter().bool(true));
         }
-        lastPageNanos = loop.nanoTime();
+        // The pull of an owner that stays is no progress of the new ones. It may have lost its patience with them.
+        if (ownership.hasEnded() || gainsPartitions(from, ownership)) {
+            lastPageNanos = loop.nanoTime();
+        }
         // This node has durably entered the stage. So every accept of the view before is in the snapshot or was
         // refused.
         return store.read(tables -> page(tables, ownership, from, cursor));
+    }
+
+    private static boolean gainsPartitions(NodeId node, Ownership ownership) {
+        Ring before = ownership.current().ring();
+        return ownership
+                .changedRanges()
+                .anyMatch(partition -> movesTo(node, ownership, partition)
+                        && !before.owners(partition).contains(node));
     }
 
     private WireWriter page(Store.Snapshot tables, Ownership ownership, NodeId newOwner, @Nullable RegisterKey cursor) {
