@@ -191,6 +191,39 @@ class FoundingTest {
     }
 
     @Test
+    void aNodeWithoutSeedsThatNobodyHasGreetedFoundsAtOnceAtItsNewestLevel() {
+        SimLoop loop = new SimLoop(1);
+        Founder one = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1);
+
+        loop.runUntil(() -> false, Duration.ofMillis(400));
+
+        assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(FormatLevel.NEWEST);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "2, 60"})
+    void aNodeWithoutSeedsTakesTheLevelOfAnOldNodeThatHasGreetedItOrIsExpected(int expectedNodes, int lateSeconds) {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        Founder old = new Founder(loop, network, 2, rules("one:1", 0, seed(1)), new Release("old", 1, 2));
+        Founder one = new Founder(
+                loop,
+                network,
+                1,
+                new ClusterFounding.Rules(List.of(), List::of, expectedNodes, Duration.ZERO, Optional.empty()));
+        if (lateSeconds == 0) {
+            one.founding.met(old.info, old.founding.card());
+        }
+        loop.runUntil(() -> false, Duration.ofSeconds(lateSeconds));
+        one.tell(old);
+        old.tell(one);
+
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+
+        assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(FormatLevel.TWO);
+    }
+
+    @Test
     void aNameWithOnlyTheAddressOfThisNodeMayGetOthers() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);

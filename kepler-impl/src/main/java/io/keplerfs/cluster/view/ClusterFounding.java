@@ -163,7 +163,9 @@ public final class ClusterFounding {
             return;
         }
         if (rules.seeds().isEmpty() && rules.expectedNodes() <= 1) {
-            found();
+            if (!waitsForReleases()) {
+                found();
+            }
             return;
         }
         List<Membership.Seed> seeds = rules.known().get();
@@ -183,10 +185,7 @@ public final class ClusterFounding {
         }
         if (!vote.isCandidate() || !isElected(seeds)) {
             electedSinceNanos = OptionalLong.empty();
-        } else if (waitsForReleases()) {
-            progress = "waiting for the nodes " + ofUnknownRelease()
-                    + " to tell their releases. Check that this node can reach their TRANSFER_PORT";
-        } else {
+        } else if (!waitsForReleases()) {
             if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
                 log.warn(
                         "this node founds a cluster without the seeds {}, which have not answered for {} s. If they "
@@ -202,7 +201,12 @@ public final class ClusterFounding {
     private boolean waitsForReleases() {
         long since = electedSinceNanos.orElse(loop.nanoTime());
         electedSinceNanos = OptionalLong.of(since);
-        return !ofUnknownRelease().isEmpty() && loop.nanoTime() - since < RELEASES_WITHIN.toNanos();
+        if (ofUnknownRelease().isEmpty() || loop.nanoTime() - since >= RELEASES_WITHIN.toNanos()) {
+            return false;
+        }
+        progress = "waiting for the nodes " + ofUnknownRelease()
+                + " to tell their releases. Check that this node can reach their TRANSFER_PORT";
+        return true;
     }
 
     /** The nodes that wait for this cluster, and have not told their releases. */
@@ -271,8 +275,7 @@ public final class ClusterFounding {
     /** A new cluster has the highest level that all nodes know that wait for it. A level can rise later, but never fall. */
     private FormatLevel firstLevel() {
         Release own = views.releases().own();
-        // A node without seeds founds its own cluster as it starts, and waits for nobody.
-        if (electedSinceNanos.isPresent() && !ofUnknownRelease().isEmpty()) {
+        if (!ofUnknownRelease().isEmpty()) {
             log.warn(
                     "the nodes {} have not told their releases, so the cluster begins at format level {}. "
                             + "Run 'kepler upgrade finish' when they have joined",
