@@ -41,7 +41,7 @@ final class RecoveryPage implements AutoCloseable {
         boolean inBlock = false;
         for (String line : Files.readAllLines(PAGE)) {
             if (line.startsWith("```")) {
-                inBlock = !inBlock;
+                inBlock = line.equals("```sh"); // other blocks show output
             } else if (inBlock) {
                 sections.computeIfAbsent(heading, first -> new ArrayList<>()).add(line);
             } else if (line.startsWith("#")) {

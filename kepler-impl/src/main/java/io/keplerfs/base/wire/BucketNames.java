@@ -6,7 +6,7 @@ import io.keplerfs.text.BucketAndKey;
  * Says which names a bucket can have. They need no escaping in a URL.
  *
  * <p>Registers and references name the <em>space</em> of a bucket. That is its name, or {@code name~since} if a deleted namesake has
- * used that. See docs/internals/protocol.md#buckets-that-are-made-anew.
+ * used that. See docs/internals/protocol.md#re-created-buckets.
  */
 public final class BucketNames {
     /** Follows a refused name in a message. */

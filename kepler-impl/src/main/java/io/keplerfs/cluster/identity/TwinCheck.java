@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out whether another process has the id of this node. It calls that id where the view has it, and whoever gets an answer is the
  * <em>twin</em>. Every release answers that call. Confined to the loop, except where a method says otherwise. See
- * docs/internals/protocol.md#twins.
+ * docs/internals/protocol.md#cloned-nodes.
  *
  * <p>A node does not answer its own id while it waits for such an answer itself. So it is not its own twin under another name of its
  * host, and two processes never both give way.

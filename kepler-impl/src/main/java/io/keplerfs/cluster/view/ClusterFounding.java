@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *       are left to {@link ClusterMerge}.
  * </ul>
  *
- * <p>See docs/internals/protocol.md#founding-a-cluster.
+ * <p>See docs/internals/protocol.md#bootstrapping-a-cluster.
  */
 public final class ClusterFounding {
     /**
