@@ -1,6 +1,8 @@
 package io.keplerfs;
 
 import io.keplerfs.values.VersionId;
+import java.time.Instant;
+import java.util.Optional;
 
 /**
  * Says that a file was written or deleted, see {@link Bucket#changes}.
@@ -9,5 +11,22 @@ import io.keplerfs.values.VersionId;
  * @param version the id of the put or of the delete
  * @param deleted whether it was a delete
  * @param cursor continues the feed behind this change. Store it when you have handled this change and all before it
+ * @param newestSince when the version became the newest one of its key, by the time of the cluster. Empty if that is unknown
+ * @param edited whether the key was changed after that without a new version: it has got new notes, or lost an older version. The
+ *     feed may not have told the version before, because it tells only the latest state of a key
  */
-public record Change(String key, VersionId version, boolean deleted, String cursor) {}
+public record Change(
+        String key, VersionId version, boolean deleted, String cursor, Optional<Instant> newestSince, boolean edited) {
+    /** Makes a change of which no time is known. */
+    public Change(String key, VersionId version, boolean deleted, String cursor) {
+        this(key, version, deleted, cursor, Optional.empty(), false);
+    }
+
+    /**
+     * Whether this is only an edit of a version that was already the newest before this time of the cluster. With the time of
+     * {@link ChangePage#toldUntil} of an earlier page, the change has no new content.
+     */
+    public boolean isEditOfVersionBefore(Instant time) {
+        return edited && newestSince.filter(since -> since.isBefore(time)).isPresent();
+    }
+}

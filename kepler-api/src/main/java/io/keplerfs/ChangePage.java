@@ -1,6 +1,9 @@
 package io.keplerfs;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Contains the next changes of a bucket, see {@link Bucket#changePage}.
@@ -8,9 +11,27 @@ import java.util.List;
  * @param changes at most one for each key
  * @param cursor continues the feed behind this page. A page without changes has one too
  * @param more whether further changes are waiting. If not, pause before you ask again
+ * @param caughtUpAt the time of the cluster at which no owner had further changes. Empty if there are more, if an owner was
+ *     unreachable, and through a node of an older release
  */
-public record ChangePage(List<Change> changes, String cursor, boolean more) {
+public record ChangePage(List<Change> changes, String cursor, boolean more, Optional<Instant> caughtUpAt) {
+    /** A write gets its time before it commits. This is far more than a commit takes, and than the clocks of two nodes differ. */
+    private static final Duration LONGEST_COMMIT = Duration.ofMinutes(1);
+
     public ChangePage {
         changes = List.copyOf(changes);
+    }
+
+    /** Makes a page of which no time is known. */
+    public ChangePage(List<Change> changes, String cursor, boolean more) {
+        this(changes, cursor, more, Optional.empty());
+    }
+
+    /**
+     * A minute before {@link #caughtUpAt}. Each version that has been the newest since before this time was on this page or an earlier
+     * one, or is older than the subscriber's first cursor.
+     */
+    public Optional<Instant> toldUntil() {
+        return caughtUpAt.map(time -> time.minus(LONGEST_COMMIT));
     }
 }

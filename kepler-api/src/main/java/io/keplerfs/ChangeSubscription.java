@@ -3,6 +3,7 @@ package io.keplerfs;
 import io.keplerfs.values.VersionId;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -99,14 +100,16 @@ final class ChangeSubscription implements Flow.Subscription {
     private void follow(Optional<String> start) throws KeplerException, InterruptedException {
         Optional<String> cursor = start;
         Duration pause = SHORTEST_PAUSE;
+        Instant toldUntil = Instant.EPOCH;
         while (awaitDemand()) {
             ChangePage page = nextPage(cursor);
             for (Change change : page.changes()) {
-                if (isNew(change) && takeDemand()) {
+                if (isNew(change) && !change.isEditOfVersionBefore(toldUntil) && takeDemand()) {
                     subscriber.onNext(change);
                 }
             }
             cursor = Optional.of(page.cursor());
+            toldUntil = page.toldUntil().orElse(toldUntil);
             pause = page.changes().isEmpty() ? longer(pause) : SHORTEST_PAUSE;
             pause(page.more() ? Duration.ZERO : pause);
         }

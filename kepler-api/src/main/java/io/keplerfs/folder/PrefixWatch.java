@@ -7,10 +7,12 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +26,10 @@ public record PrefixWatch(Bucket bucket, String prefix) {
      * Through a node of an older release, it reads the feed to its end and lies behind both.
      */
     public String cursorOfNow() throws KeplerException {
+        return pageOfNow().cursor();
+    }
+
+    private ChangePage pageOfNow() throws KeplerException {
         ChangePage page = bucket.changePage(Optional.empty());
         try {
             while (page.more()) {
@@ -34,7 +40,19 @@ public record PrefixWatch(Bucket bucket, String prefix) {
                 page = bucket.changePage(Optional.of(page.cursor()));
             }
         }
-        return page.cursor();
+        return page;
+    }
+
+    /**
+     * As {@link #follow} from {@link #cursorOfNow}. New notes of a file that exists already are no change.
+     *
+     * @param started gets that cursor before the first change
+     */
+    public void followFromNow(Consumer<String> started, Predicate<Change> listener) throws IOException {
+        ChangePage now = pageOfNow();
+        Instant start = now.caughtUpAt().orElse(Instant.EPOCH);
+        started.accept(now.cursor());
+        follow(Optional.of(now.cursor()), change -> change.isEditOfVersionBefore(start) || listener.test(change));
     }
 
     /**

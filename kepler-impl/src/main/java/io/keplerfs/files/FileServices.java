@@ -113,7 +113,7 @@ public final class FileServices {
         notedBuckets = new NotedBuckets(loop, views, registers);
         committer = new ManifestCommitter(views, registers, node.rpc(), disk, catchUp);
         uploads = new RunningUploads(node, clock);
-        historyWriter = new HistoryWriter(loop, committer, historyReader, uploads);
+        historyWriter = new HistoryWriter(loop, committer, historyReader, uploads, views::level);
         bucketChanges = new BucketChanges(node, clock, buckets, committer, peers);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);

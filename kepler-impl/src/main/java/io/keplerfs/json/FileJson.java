@@ -73,12 +73,15 @@ public record FileJson(UnaryOperator<Notes> shown) {
             json.field("key", Change::key, TEXT),
             json.field("version", Change::version, VERSION_ID),
             json.field("deleted", Change::deleted, BOOLEAN),
-            json.field("cursor", Change::cursor, TEXT)));
+            json.field("cursor", Change::cursor, TEXT),
+            json.optional("newestSince", Change::newestSince, TIME),
+            json.fieldUnless(false, "edited", Change::edited, BOOLEAN)));
 
     public static final Codec<ChangePage> CHANGES = object(json -> new ChangePage(
             json.field("changes", ChangePage::changes, CHANGE.list()),
             json.field("cursor", ChangePage::cursor, TEXT),
-            json.field("more", ChangePage::more, BOOLEAN)));
+            json.field("more", ChangePage::more, BOOLEAN),
+            json.optional("caughtUpAt", ChangePage::caughtUpAt, TIME)));
 
     public static final Codec<PartInfo> PART = object(json -> {
         int number = json.field("part", PartInfo::number, INT);

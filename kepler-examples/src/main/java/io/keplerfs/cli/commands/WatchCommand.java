@@ -12,6 +12,7 @@ import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -66,21 +67,25 @@ public final class WatchCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         PrefixWatch watch = new PrefixWatch(cluster.bucket(path.bucket()), path.key());
-        Optional<String> start = cursor.map(Words::clean);
-        if (!all && start.isEmpty()) {
-            start = Optional.of(watch.cursorOfNow());
-            output.note("Watching " + Visible.name(path.toString()) + " from now, which is --cursor " + start.get());
-            JsonObject ready = new JsonObject();
-            ready.addProperty("event", "watching");
-            ready.addProperty("cursor", start.get());
-            output.jsonNote(ready);
-        }
         AtomicLong printed = new AtomicLong();
-        watch.follow(start, change -> {
+        Predicate<Change> print = change -> {
             output.item(() -> line(change), () -> json(change));
             return printed.incrementAndGet() < count;
-        });
+        };
+        if (all || cursor.isPresent()) {
+            watch.follow(cursor.map(Words::clean), print);
+        } else {
+            watch.followFromNow(start -> announce(start, output), print);
+        }
         return ExitCode.OK;
+    }
+
+    private void announce(String start, Output output) {
+        output.note("Watching " + Visible.name(path.toString()) + " from now, which is --cursor " + start);
+        JsonObject ready = new JsonObject();
+        ready.addProperty("event", "watching");
+        ready.addProperty("cursor", start);
+        output.jsonNote(ready);
     }
 
     private String line(Change change) {

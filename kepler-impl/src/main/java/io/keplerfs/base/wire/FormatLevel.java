@@ -37,6 +37,7 @@ public enum FormatLevel {
      *
      * <ul>
      *   <li>format 3 of {@code node.json}
+     *   <li>format 4 of the payload of a file, which tells since when its newest version is the newest
      * </ul>
      */
     THREE(3);

@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ public final class ChangeBatch {
     private final ChangeCursor from;
     private final boolean isRestored;
     private final long began;
+    private final boolean hasAllOwners;
     private final List<Stamped> pages;
     private final Map<RegisterKey, Ballot> changed = new LinkedHashMap<>();
     private final Set<RegisterKey> passed = new HashSet<>();
@@ -50,8 +52,16 @@ public final class ChangeBatch {
      * @param isRestored whether the cluster lacks a part of the past that the cursor has seen
      * @param began the stamp of the time before the owners were asked
      * @param pages the answers in the order of the cursor's positions
+     * @param hasAllOwners whether every owner has answered
      */
-    ChangeBatch(UUID cluster, ChangeCursor from, boolean isRestored, long began, List<Stamped> pages) {
+    ChangeBatch(
+            UUID cluster,
+            ChangeCursor from,
+            boolean isRestored,
+            long began,
+            List<Stamped> pages,
+            boolean hasAllOwners) {
+        this.hasAllOwners = hasAllOwners;
         this.isRestored = isRestored;
         this.cluster = cluster;
         this.from = from;
@@ -108,6 +118,13 @@ public final class ChangeBatch {
         return limit < Long.MAX_VALUE;
     }
 
+    /** See {@link ChangePage#caughtUpAt}. An owner that has not answered may have a write in doubt, which can still happen. */
+    public Optional<Instant> caughtUpAt() {
+        return hasMore() || !hasAllOwners
+                ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(began / StampedRegister.stampAt(1)));
+    }
+
     /** Moves the cursor past one of the {@link #changed} registers, whose value was read after the scan. */
     public void pass(RegisterKey key) {
         passed.add(key);
@@ -133,7 +150,9 @@ public final class ChangeBatch {
                     .reduce(from.positions().get(owner), Math::max));
         }
         ChangeCursor cursor = new ChangeCursor(from.cluster(), from.stage(), from.complete(), behind, from.marks());
-        return new ChangePage(List.of(), cursor.toText(bucket), limit < from.complete());
+        boolean more = limit < from.complete();
+        Optional<Instant> skipped = more ? Optional.empty() : Optional.of(Instant.ofEpochMilli(from.completeMillis()));
+        return new ChangePage(List.of(), cursor.toText(bucket), more, skipped);
     }
 
     private void advance(int owner, List<StampedRegister> rows) {

@@ -187,7 +187,8 @@ final class ChangeScan {
                         || given.filter(old -> old.stage() > cursor.stage()).isPresent();
                 ChangeCursor marked = new ChangeCursor(
                         cursor.cluster(), cursor.stage(), cursor.complete(), cursor.positions(), marks());
-                result.complete(new ChangeBatch(shards.get(0).cluster(), marked, isRestored, began, pages));
+                result.complete(new ChangeBatch(
+                        shards.get(0).cluster(), marked, isRestored, began, pages, answers.size() == owners.size()));
             } else if (!acceptors.pause(attempts++, deadline, ChangeScan.this::start)) {
                 fail(obstacle.get());
             }

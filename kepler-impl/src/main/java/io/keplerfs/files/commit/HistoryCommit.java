@@ -11,6 +11,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -158,7 +159,9 @@ final class HistoryCommit implements ChangeFunction {
             return first(() -> open(before, page));
         }
         long intactSince = before.hasMoreThan(next) ? current.time() : HistoryFormat.intactSince(current);
-        byte[] payload = HistoryFormat.toBytes(next, write, intactSince);
+        byte[] payload = writer.level.get().has(FormatLevel.THREE)
+                ? HistoryFormat.toBytesAfter(current, next, write, intactSince)
+                : HistoryFormat.toBytes(next, write, intactSince);
         return payload.length <= HistoryWriter.MOST_BYTES
                 ? new Write(payload, false, token.orElse(0))
                 : first(() -> writer.makeRoom(key, before, terms.timeout()));

@@ -8,6 +8,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -28,6 +29,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,11 +44,18 @@ public final class HistoryWriter {
     public final Loop loop;
     public final ManifestCommitter committer;
     public final HistoryReader reader;
+    final Supplier<FormatLevel> level;
     private final RunningUploads uploads;
 
     private final WriteTurns turns;
 
-    public HistoryWriter(Loop loop, ManifestCommitter committer, HistoryReader reader, RunningUploads uploads) {
+    public HistoryWriter(
+            Loop loop,
+            ManifestCommitter committer,
+            HistoryReader reader,
+            RunningUploads uploads,
+            Supplier<FormatLevel> level) {
+        this.level = level;
         this.loop = loop;
         this.committer = committer;
         this.reader = reader;

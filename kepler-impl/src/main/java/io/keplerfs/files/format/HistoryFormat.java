@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Reads and writes the payload of a file's register, and the pages of its history. {@link Manifest} has the formats of a summary, of
@@ -20,6 +21,7 @@ import java.util.List;
  *
  * <pre>
  * payload   {@link Summary} of (u8 format = 3 | head | bool has older | long intact since) | content | list of item
+ *           format 4, from level 3 on, has after intact since: long newest since, 0 for the write that made this value
  * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
  * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
  * item      bool page = false | head | content
@@ -33,18 +35,38 @@ import java.util.List;
  */
 public final class HistoryFormat {
     private static final int FORMAT = 3;
+    private static final int EDIT_FORMAT = 4;
     private static final int PAGE_FORMAT = 1;
 
     private HistoryFormat() {}
 
-    /** What a listing tells of a key. The version has no content, unless it is a marker. */
-    public record Listed(StoredVersion newest, boolean hasOlder, long intactSince) {}
+    /**
+     * What a listing tells of a key. The version has no content, unless it is a marker.
+     *
+     * @param newestSince as stored in format 4
+     */
+    public record Listed(StoredVersion newest, boolean hasOlder, long intactSince, OptionalLong newestSince) {}
 
     /**
      * @param write id of the write that stores the payload
      * @param intactSince see {@link #intactSince}
      */
     public static byte[] toBytes(History history, VersionId write, long intactSince) {
+        return toBytes(history, write, intactSince, OptionalLong.empty());
+    }
+
+    /** As {@link #toBytes}, and keeps {@link #newestSince} if the write adds no version. Needs format level 3. */
+    public static byte[] toBytesAfter(RegisterValue current, History history, VersionId write, long intactSince) {
+        VersionId newest = history.newest().orElseThrow().id();
+        if (newest.equals(write)) {
+            return toBytes(history, write, intactSince);
+        }
+        boolean stays = !current.absent() && listed(current).newest().id().equals(newest);
+        long since = stays ? newestSince(current).orElse(current.time()) : 0;
+        return toBytes(history, write, intactSince, OptionalLong.of(since));
+    }
+
+    private static byte[] toBytes(History history, VersionId write, long intactSince, OptionalLong newestSince) {
         StoredVersion newest = history.newest().orElseThrow();
         List<History.Item> older = history.items().subList(1, history.items().size());
         VersionId id = newest.id().equals(write) ? VersionId.NONE : newest.id();
@@ -54,7 +76,8 @@ public final class HistoryFormat {
                 && !newest.versioned()
                 && !newest.isMarker()
                 && manifest.notes().equals(Notes.NONE);
-        WireWriter summary = new WireWriter().u8(plain ? Manifest.FORMAT : FORMAT);
+        int format = newestSince.isPresent() ? EDIT_FORMAT : FORMAT;
+        WireWriter summary = new WireWriter().u8(plain ? Manifest.FORMAT : format);
         if (plain) {
             return manifest.writeContent(Summary.begin(manifest.writeSummary(summary)))
                     .toBytes();
@@ -62,6 +85,7 @@ public final class HistoryFormat {
         writeHead(summary, new StoredVersion(id, newest.versioned(), manifest))
                 .bool(!older.isEmpty())
                 .int64(intactSince);
+        newestSince.ifPresent(summary::int64);
         return manifest.writeContent(Summary.begin(summary))
                 .list(older, HistoryFormat::writeItem)
                 .toBytes();
@@ -80,7 +104,7 @@ public final class HistoryFormat {
         int format = in.u8();
         List<History.Item> items = new ArrayList<>();
         items.add(withContent(readSummary(in, format, value).newest(), in));
-        if (format == FORMAT) {
+        if (format >= FORMAT) {
             items.addAll(in.list(HistoryFormat::readItem));
         }
         in.end();
@@ -92,7 +116,7 @@ public final class HistoryFormat {
         WireReader in = Summary.read(value.payload());
         int format = in.u8();
         StoredVersion newest = withContent(readSummary(in, format, value).newest(), in);
-        if (format != FORMAT) {
+        if (format < FORMAT) {
             in.end();
         }
         return newest;
@@ -107,7 +131,7 @@ public final class HistoryFormat {
     /** Whether the newest version is a marker. The value of a plain file costs one byte of reading. */
     public static boolean endsWithMarker(RegisterValue value) {
         WireReader in = Summary.read(value.payload());
-        return in.u8() == FORMAT && readHead(in, value.id()).isMarker();
+        return in.u8() >= FORMAT && readHead(in, value.id()).isMarker();
     }
 
     /** The history still has every version that was committed later than this {@linkplain RegisterValue#time time}. */
@@ -120,14 +144,44 @@ public final class HistoryFormat {
         return listed.hasOlder() || listed.newest().versioned() ? listed.intactSince() : value.time();
     }
 
+    /**
+     * The {@linkplain RegisterValue#time time} of the write since which the newest version or the tombstone has been the newest. Empty
+     * if edits below format level 3 have hidden it.
+     */
+    public static OptionalLong newestSince(RegisterValue value) {
+        if (value.absent()) {
+            return OptionalLong.of(value.time());
+        }
+        Listed listed = listed(value);
+        StoredVersion newest = listed.newest();
+        if (newest.id().equals(value.id())) {
+            return OptionalLong.of(value.time());
+        } else if (listed.newestSince().isPresent()) {
+            long stored = listed.newestSince().getAsLong();
+            return OptionalLong.of(stored == 0 ? value.time() : stored);
+        }
+        // The ancestors of a fast write may be those of another cluster.
+        return value.ancestors().stream()
+                .limit(1)
+                .filter(before -> before.id().equals(newest.id())
+                        && !newest.manifest().written().fast())
+                .mapToLong(RegisterValue.PastWrite::time)
+                .findFirst();
+    }
+
     private static Listed readSummary(WireReader in, int format, RegisterValue value) {
-        if (format == FORMAT) {
-            return new Listed(readHead(in, value.id()), in.bool(), in.int64());
+        if (format == FORMAT || format == EDIT_FORMAT) {
+            return new Listed(
+                    readHead(in, value.id()),
+                    in.bool(),
+                    in.int64(),
+                    format == FORMAT ? OptionalLong.empty() : OptionalLong.of(in.int64()));
         } else if (format < 1 || format > FORMAT) {
-            throw new MalformedMessageException("manifest format " + format + ", this version reads up to " + FORMAT);
+            throw new MalformedMessageException(
+                    "manifest format " + format + ", this version reads up to " + EDIT_FORMAT);
         }
         Manifest manifest = Manifest.readSummary(in, time -> Manifest.readTime(time, format, value));
-        return new Listed(new StoredVersion(value.id(), false, manifest), false, value.time());
+        return new Listed(new StoredVersion(value.id(), false, manifest), false, value.time(), OptionalLong.empty());
     }
 
     public static byte[] pageToBytes(List<StoredVersion> versions) {

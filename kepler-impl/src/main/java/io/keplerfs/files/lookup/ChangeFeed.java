@@ -16,6 +16,7 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
@@ -23,11 +24,13 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -130,11 +133,16 @@ public record ChangeFeed(
     }
 
     /** The newest version, marker or tombstone of a key. Its id is {@link VersionId#NONE} if the key was never written. */
-    private record Newest(VersionId id, boolean deleted) {
+    private record Newest(VersionId id, boolean deleted, Optional<Instant> since, boolean edited) {
         static Newest of(RegisterValue value) {
+            OptionalLong time = HistoryFormat.newestSince(value);
+            Optional<Instant> since = time.stream()
+                    .mapToObj(stamp -> Instant.ofEpochMilli(new RegisterValue.PastWrite(value.id(), stamp).millis()))
+                    .findFirst();
+            boolean edited = time.isPresent() && time.getAsLong() != value.time();
             return StoredVersion.newest(value)
-                    .map(version -> new Newest(version.id(), version.isMarker()))
-                    .orElseGet(() -> new Newest(value.id(), true));
+                    .map(version -> new Newest(version.id(), version.isMarker(), since, edited))
+                    .orElseGet(() -> new Newest(value.id(), true, since, edited));
         }
     }
 
@@ -145,9 +153,14 @@ public record ChangeFeed(
             batch.pass(key);
             if (!value.id().equals(VersionId.NONE)) {
                 changes.add(new Change(
-                        key.key(), value.id(), value.deleted(), batch.cursor().toText(bucket)));
+                        key.key(),
+                        value.id(),
+                        value.deleted(),
+                        batch.cursor().toText(bucket),
+                        value.since(),
+                        value.edited()));
             }
         }
-        return new ChangePage(changes, batch.cursor().toText(bucket), batch.hasMore());
+        return new ChangePage(changes, batch.cursor().toText(bucket), batch.hasMore(), batch.caughtUpAt());
     }
 }

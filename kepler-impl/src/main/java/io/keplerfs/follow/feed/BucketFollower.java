@@ -325,7 +325,9 @@ public final class BucketFollower implements AutoCloseable {
             } catch (PreconditionFailedException | InvalidRequestException expired) {
                 return afterExpiry(open, expired);
             }
-            return new Batch(page.changes(), () -> {
+            Delivery.Selection selected = open.select(page, state.memo);
+            return new Batch(selected.changes(), () -> {
+                state.memo = selected.memo();
                 state.cursor = Optional.of(page.cursor());
                 if (state.complete.isEmpty() && !page.more()) {
                     saveSoon();
@@ -399,6 +401,7 @@ public final class BucketFollower implements AutoCloseable {
         private void beginAt(Optional<String> cursor) {
             batch = null;
             state.cursor = cursor;
+            state.memo = "";
             state.complete = cursor.flatMap(text -> completeMillis(feed.name(), text));
             state.comparing = Optional.of("");
         }

@@ -2,6 +2,7 @@ package io.keplerfs.follow.feed;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.base.wire.FollowRule;
 import io.keplerfs.follow.targets.KeyRefusedException;
@@ -10,6 +11,7 @@ import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -33,6 +35,18 @@ public interface Delivery extends AutoCloseable {
     interface Position {
         /** Makes the follower begin with every file. That is durable when the call returns. */
         void forget() throws IOException;
+    }
+
+    /**
+     * The changes of a page that must be delivered.
+     *
+     * @param memo is stored with the cursor behind the page
+     */
+    record Selection(List<Change> changes, String memo) {}
+
+    /** Runs for each page of the feed, with the memo of the page before it. The first memo is empty. */
+    default Selection select(ChangePage page, String memo) {
+        return new Selection(page.changes(), memo);
     }
 
     /** Runs before all other calls. */

@@ -28,6 +28,9 @@ public final class FollowerState {
     /** Lies behind all changes that were delivered or recorded as failed. */
     Optional<String> cursor = Optional.empty();
 
+    /** See {@link Delivery#select}. Release ded580ac drops it. */
+    String memo = "";
+
     /** Up to when the cursor has passed everything. Empty until a pass over all files has ended. */
     Optional<Long> complete = Optional.empty();
 
@@ -108,6 +111,9 @@ public final class FollowerState {
         json.addProperty("created", created);
         json.addProperty("start", start);
         cursor.ifPresent(text -> json.addProperty("cursor", text));
+        if (!memo.isEmpty()) {
+            json.addProperty("memo", memo);
+        }
         complete.ifPresent(millis -> json.addProperty("complete", millis));
         comparing.ifPresent(position -> json.addProperty("comparing", position));
         json.addProperty("compared", compared);
@@ -138,6 +144,7 @@ public final class FollowerState {
                 json.get("created").getAsLong(),
                 json.get("start").getAsLong());
         state.cursor = Optional.ofNullable(json.get("cursor")).map(JsonElement::getAsString);
+        state.memo = json.has("memo") ? json.get("memo").getAsString() : "";
         state.complete = Optional.ofNullable(json.get("complete")).map(JsonElement::getAsLong);
         state.comparing = Optional.ofNullable(json.get("comparing")).map(JsonElement::getAsString);
         state.compared = json.get("compared").getAsLong();

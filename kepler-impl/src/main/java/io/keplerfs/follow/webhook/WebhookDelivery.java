@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Versions;
 import io.keplerfs.base.wire.FollowRule;
 import io.keplerfs.base.wire.WebhookOptions;
+import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
@@ -18,14 +20,19 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.webhook.EventJson.Event;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Posts one event for each change of a bucket. The event tells the state that the key has when it is sent. */
+/**
+ * Posts one event for each new version and delete in a bucket. The event tells the state that the key has when it is sent. The feed
+ * also tells of new notes, and only this side knows whether their version has had its event: {@link ToldVersions}, {@link LastEvents}.
+ */
 public final class WebhookDelivery implements Delivery {
     /** These say that the receiver dislikes one event, and may take the others. */
     private static final Set<Integer> REFUSALS = Set.of(400, 409, 413, 422);
@@ -42,6 +49,10 @@ public final class WebhookDelivery implements Delivery {
     private final Receiver receiver;
     private final EventJson json;
     private final AtomicLong lastSequence = new AtomicLong();
+    private final LastEvents lastEvents;
+
+    /** Files from before this time of the cluster get no event. */
+    private final Instant start;
 
     public WebhookDelivery(KeplerCluster cluster, BucketInfo source, FollowRule rule, TargetLink link) {
         this.bucket = source.name();
@@ -50,6 +61,10 @@ public final class WebhookDelivery implements Delivery {
         this.link = link;
         this.receiver = new Receiver(link, Receiver.TIMEOUT);
         this.json = new EventJson(source, options.region());
+        this.lastEvents = new LastEvents(link.random());
+        this.start = Instant.ofEpochMilli(rule.from()
+                .flatMap(cursor -> BucketFollower.completeMillis(bucket, cursor))
+                .orElse(0L));
     }
 
     /** Many receivers fail on the test event, because it has no records. That must not keep the real events from them. */
@@ -70,18 +85,38 @@ public final class WebhookDelivery implements Delivery {
         }
     }
 
+    /** A refused change stays among the failed keys when an edit of its version is left out here. */
+    @Override
+    public Selection select(ChangePage page, String memo) {
+        ToldVersions told = ToldVersions.parse(memo, start);
+        List<Change> changes = page.changes().stream()
+                .filter(change -> options.entries().stream().anyMatch(entry -> entry.hasKey(change.key())))
+                .filter(change -> !told.has(change))
+                .toList();
+        return new Selection(changes, told.after(page, changes).toText());
+    }
+
     @Override
     public long deliver(Change change) throws IOException {
-        if (options.entries().stream().noneMatch(entry -> entry.hasKey(change.key()))) {
+        if (lastEvents.has(change)) {
             return 0;
         }
+        lastEvents.forget(change.key());
         Optional<Event> event = eventOf(change);
-        for (int at = 0; event.isPresent() && at < options.entries().size(); at++) {
+        if (event.isEmpty()) {
+            return 0;
+        }
+        long bytes = send(event.get());
+        lastEvents.add(change, event.get().write());
+        return bytes;
+    }
+
+    /** Returns the size of the request, or 0 if no filter takes the event. */
+    private long send(Event event) throws IOException {
+        for (int at = 0; at < options.entries().size(); at++) {
             WebhookOptions.Entry entry = options.entries().get(at);
-            if (entry.hasKey(change.key())
-                    && entry.filter().hasEvent("s3:" + event.get().name())) {
-                String body =
-                        json.of(event.get(), options.idOf(at, link.target().name()));
+            if (entry.hasKey(event.key()) && entry.filter().hasEvent("s3:" + event.name())) {
+                String body = json.of(event, options.idOf(at, link.target().name()));
                 confirm(receiver.post(body));
                 return body.getBytes(UTF_8).length;
             }

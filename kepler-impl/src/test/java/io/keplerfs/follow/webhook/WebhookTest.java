@@ -2,6 +2,7 @@ package io.keplerfs.follow.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -41,9 +42,11 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import javax.tools.ToolProvider;
@@ -191,6 +194,116 @@ class WebhookTest {
                         "ObjectRemoved:DeleteMarkerCreated " + marker,
                         "ObjectCreated:Put " + first.version());
         assertThat(back.field("s3.object.sequencer")).isGreaterThan(hidden.field("s3.object.sequencer"));
+    }
+
+    /** Returns the keys of all events up to that of a new file, with repetitions. */
+    private List<String> eventsSoFar() throws Exception {
+        String last = "last-" + bucket.put("last", new byte[1]).version();
+        List<String> keys = new ArrayList<>();
+        // The events of a page are sent side by side. That of a second file comes with a later page.
+        for (Post post = receiver.next(name); !post.key().equals(last); post = receiver.next(name)) {
+            if (post.key().equals("last")) {
+                bucket.put(last, new byte[1]);
+            } else if (!post.isTest()) {
+                keys.add(post.key());
+            }
+        }
+        return keys;
+    }
+
+    private void tag(String key, int times) throws IOException {
+        for (int count = 0; count < times; count++) {
+            bucket.annotate(
+                    key,
+                    Optional.empty(),
+                    notes -> notes.with("seen", notes.pairs().get("seen") + "."));
+        }
+    }
+
+    /** Another filter gives the follower a new delivery, which has only the stored state. */
+    private void dropMemory() throws Exception {
+        mirrors.addWebhook(name, "hook", List.of(EventFilter.ALL.withId("second")));
+        do {
+            bucket.put("probe", new byte[1]);
+        } while (!nextEvent().field("s3.configurationId").equals("second"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OFF, 1", "OFF, 70000", "ON, 1", "ON, 70000"})
+    void onlyNewContentIsCreated(Versioning versioning, int size) throws Exception {
+        cluster.changeBucket(name, settings -> settings.withVersioning(versioning));
+        bucket.put("old", new byte[size]);
+        bucket.put("other", new byte[size]);
+        mirrors.addWebhook(name, "hook", ALL);
+        bucket.put("new", new byte[size]);
+        tag("new", 2);
+        assertThat(eventsSoFar()).containsExactly("new");
+
+        dropMemory();
+        tag("old", 20);
+        tag("new", 20);
+        ann.put(name + "/new?acl").headers("x-amz-acl", "private").send().isOk();
+        assertThat(eventsSoFar()).isEmpty();
+
+        bucket.put("new", new byte[size]);
+        tag("new", 1);
+        ann.put(name + "/copy")
+                .headers("x-amz-copy-source", name + "/old")
+                .send()
+                .isOk();
+        assertThat(eventsSoFar()).containsExactlyInAnyOrder("new", "copy");
+    }
+
+    @Test
+    void onlyTheRemovalOfTheNewestVersionHasAnEvent() throws Exception {
+        cluster.changeBucket(name, settings -> settings.withVersioning(Versioning.ON));
+        List<VersionId> versions = new ArrayList<>();
+        for (int count = 0; count < 22; count++) {
+            versions.add(bucket.put("a", new byte[1]).version());
+        }
+        bucket.put("other", new byte[70_000]);
+        mirrors.addWebhook(name, "hook", ALL);
+        for (VersionId older : versions.subList(0, 20)) {
+            bucket.versions().delete("a", older, DeleteOptions.defaults());
+        }
+        assertThat(eventsSoFar()).isEmpty();
+
+        bucket.versions().delete("a", versions.get(21), DeleteOptions.defaults());
+        tag("a", 2);
+        assertThat(eventsSoFar()).containsExactly("a");
+    }
+
+    @Test
+    void aRefusedEventIsStillOwedAfterNewTags() throws Exception {
+        receiver.answers.put(name, post -> post.key().equals("odd") ? 400 : 200);
+        mirrors.addWebhook(name, "hook", ALL);
+        bucket.put("odd", new byte[1]);
+        awaitStatus(one -> one.failedKeys() == 1);
+        tag("odd", 1);
+        assertThat(eventsSoFar()).isEmpty();
+
+        receiver.answers.remove(name);
+        mirrors.resume(name, "hook");
+        assertThat(nextEvent().key()).isEqualTo("odd");
+    }
+
+    @Test
+    void aWatchTakesNewTagsForNoPut() throws Exception {
+        bucket.put("old", new byte[1]);
+        bucket.put("other", new byte[70_000]);
+        List<String> keys = new ArrayList<>();
+
+        new PrefixWatch(bucket, "")
+                .followFromNow(
+                        cursor -> assertThatCode(() -> {
+                                    tag("old", 2);
+                                    bucket.put("new", new byte[1]);
+                                    tag("new", 2);
+                                })
+                                .doesNotThrowAnyException(),
+                        change -> keys.add(change.key()) && !change.key().equals("new"));
+
+        assertThat(keys).containsExactly("new");
     }
 
     @Test

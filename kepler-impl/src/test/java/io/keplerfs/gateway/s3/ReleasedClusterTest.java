@@ -323,6 +323,8 @@ class ReleasedClusterTest {
         await().atMost(PATIENCE)
                 .until(() -> followers.failedKeys("hooked", "hook").isEmpty());
         assertThat(EVENTS).anyMatch(event -> event.contains("in/refused"));
+        // in/sent may come again: the nodes have new ports and so a new view, after which the feed goes back by a
+        // minute.
     }
 
     private static FollowerStatus follower(String bucket) throws IOException {
