@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param problem why it retries, is stopped or is unattended. Otherwise empty
  * @param options those of a mirror. Empty for a webhook
  * @param filters those of a webhook. Empty for a mirror
+ * @param replacedFilters those that the webhook had, and has lost by {@link Mirrors#addWebhook}. Empty but in the result of that call
  */
 public record FollowerStatus(
         String bucket,
@@ -33,12 +34,37 @@ public record FollowerStatus(
         String node,
         String problem,
         Optional<MirrorOptions> options,
-        List<EventFilter> filters) {
+        List<EventFilter> filters,
+        List<EventFilter> replacedFilters) {
     /** A lag above this deserves a {@link #warning}. */
     public static final Duration LONG_LAG = Duration.ofMinutes(5);
 
     public FollowerStatus {
         filters = List.copyOf(filters);
+        replacedFilters = List.copyOf(replacedFilters);
+    }
+
+    /** Makes a status without replaced filters. */
+    public FollowerStatus(
+            String bucket,
+            String target,
+            Kind kind,
+            State state,
+            Optional<Duration> lag,
+            int failedKeys,
+            long changes,
+            long bytes,
+            String node,
+            String problem,
+            Optional<MirrorOptions> options,
+            List<EventFilter> filters) {
+        this(bucket, target, kind, state, lag, failedKeys, changes, bytes, node, problem, options, filters, List.of());
+    }
+
+    /** Replaces {@link #replacedFilters()}. */
+    public FollowerStatus withReplacedFilters(List<EventFilter> value) {
+        return new FollowerStatus(
+                bucket, target, kind, state, lag, failedKeys, changes, bytes, node, problem, options, filters, value);
     }
 
     /** What a follower sends. */

@@ -56,7 +56,8 @@ public interface Mirrors {
 
     /**
      * Posts an event to a target for each change of a bucket from now on, at least once. The first is a test event. If that webhook
-     * exists, it gets these filters and keeps its position. It fails as {@link #add} does. See docs/operating/webhooks.md.
+     * exists, it gets these filters in place of its own, which the result names, and keeps its position.
+     * It fails as {@link #add} does. See docs/operating/webhooks.md.
      *
      * @param filters 1 to {@value EventFilter#MAX_FILTERS}, which must not {@linkplain EventFilter#overlaps overlap}
      */

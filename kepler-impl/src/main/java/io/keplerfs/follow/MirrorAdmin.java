@@ -27,11 +27,13 @@ import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.values.Target;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -168,8 +170,23 @@ public record MirrorAdmin(
                 target,
                 () -> cursorOfNow(cluster.bucket(bucket), Optional.empty())
                         .thenCompose(cursor -> allowedWebhook(bucket, target, cursor, options))
-                        .thenCompose(wanted -> change(bucket, settings -> setWebhook(settings, wanted)))
-                        .thenCompose(changed -> status(bucket, target)));
+                        .thenCompose(wanted -> replaceFilters(bucket, wanted)));
+    }
+
+    /** The last run of an edit is on the settings that it has replaced. */
+    private CompletableFuture<FollowerStatus> replaceFilters(String bucket, FollowRule wanted) {
+        List<EventFilter> kept = wanted.webhookOptions().filters();
+        AtomicReference<List<EventFilter>> lost = new AtomicReference<>(List.of());
+        return change(bucket, settings -> {
+                    lost.set(FollowRule.in(settings, wanted.target()).stream()
+                            .filter(rule -> rule.kind() == Kind.WEBHOOK)
+                            .flatMap(rule -> rule.webhookOptions().filters().stream())
+                            .filter(filter -> !kept.contains(filter))
+                            .toList());
+                    return setWebhook(settings, wanted);
+                })
+                .thenCompose(changed -> status(bucket, wanted.target()))
+                .thenApply(status -> status.withReplacedFilters(Objects.requireNonNull(lost.get())));
     }
 
     /** The callers of S3 are no operators, so a refusal does not list the targets. */

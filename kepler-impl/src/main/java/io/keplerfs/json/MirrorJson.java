@@ -47,8 +47,10 @@ public final class MirrorJson {
                 json.fieldUnless("", "problem", FollowerStatus::problem, TEXT),
                 json.optional("options", FollowerStatus::options, OPTIONS),
                 json.fieldUnless(List.of(), "filters", FollowerStatus::filters, FILTER.list()));
+        List<EventFilter> replaced =
+                json.fieldUnless(List.of(), "replacedFilters", FollowerStatus::replacedFilters, FILTER.list());
         json.derived("warning", FollowerStatus::warning, TEXT);
-        return status;
+        return status.withReplacedFilters(replaced);
     });
 
     public static final Codec<List<FollowerStatus>> FOLLOWERS = FOLLOWER.listIn("followers");

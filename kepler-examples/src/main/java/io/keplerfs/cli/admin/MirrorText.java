@@ -74,13 +74,18 @@ final class MirrorText {
             flags.addProperty("history", options.history());
             json.add("options", flags);
         });
-        if (!one.filters().isEmpty()) {
-            JsonArray filters = new JsonArray();
-            one.filters().forEach(filter -> filters.add(json(filter)));
-            json.add("filters", filters);
-        }
+        addFilters(json, "filters", one.filters());
+        addFilters(json, "replacedFilters", one.replacedFilters());
         one.warning().ifPresent(warning -> json.addProperty("warning", warning));
         return json;
+    }
+
+    private static void addFilters(JsonObject json, String name, List<EventFilter> filters) {
+        if (!filters.isEmpty()) {
+            JsonArray array = new JsonArray();
+            filters.forEach(filter -> array.add(json(filter)));
+            json.add(name, array);
+        }
     }
 
     private static JsonObject json(EventFilter filter) {

@@ -68,6 +68,28 @@ class WebhookCommandTest {
             assertThat(terminal.run("webhook", "--json").out())
                     .contains("\"suffix\":\".jpg\"")
                     .doesNotContain("offsite");
+            assertThat(terminal.run("webhook", "add", "box", "hook", "--suffix", ".jpg", "--suffix", ".png")
+                            .out())
+                    .contains(
+                            "of box/*.jpg",
+                            "of box/*.png",
+                            "replaced the filter for s3:ObjectCreated:* of box/in/*.jpg");
+            assertThat(terminal.run("webhook", "add", "box", "hook", "--filter", "prefix=in/,sufix=.jpg")
+                            .err())
+                    .contains("'sufix' is no field");
+            assertThat(terminal.run(
+                                    "webhook",
+                                    "add",
+                                    "box",
+                                    "hook",
+                                    "--filter",
+                                    "events=put,delete,suffix=.jpg",
+                                    "--filter",
+                                    "events=delete,suffix=.gif",
+                                    "--json")
+                            .out())
+                    .contains("{\"events\":[\"s3:ObjectRemoved:*\"],\"suffix\":\".gif\"}")
+                    .containsPattern("replacedFilters\":\\[\\{[^}]*\\.png\"}]");
             assertThat(terminal.run("webhook", "pause", "box", "hook").out()).contains("paused");
             terminal.run("webhook", "resume", "box", "hook", "--from", "all");
             await().atMost(Duration.ofMinutes(1)).until(() -> posted.toString().contains("in/old.jpg"));
