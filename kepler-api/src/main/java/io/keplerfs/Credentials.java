@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.text.PathText;
+import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Secrets;
@@ -25,6 +26,8 @@ public record Credentials(String bearerToken, Optional<Path> caFile) {
         bearerToken = Words.clean(bearerToken).replaceFirst("^(?i)Bearer +", "");
         if (!bearerToken.chars().allMatch(c -> c > ' ' && c < 127)) {
             throw new IllegalArgumentException("the key has characters that no header can carry");
+        } else if (!bearerToken.startsWith("kfs_") && Placeholders.isIn(bearerToken)) {
+            throw new IllegalArgumentException("the key is a variable that nothing has expanded. Write the key itself");
         }
     }
 

@@ -25,6 +25,9 @@ import java.util.regex.Pattern;
 record ProfileText(Path file, List<String> lines) {
     private static final Pattern HEADING = Pattern.compile("\\[\\s*(?:(?i:profile)\\s+)?([^]]*)]\\s*([#;].*)?");
     private static final Pattern ENTRY = Pattern.compile("([\\w.-]+)\\s*[=:](.*)");
+    private static final Pattern COMMENT = Pattern.compile("(^|\\s);.*");
+    private static final Pattern COMMENT_AFTER_URL =
+            Pattern.compile("(^|\\s);(?!\\s*((?i:https?)://|[^\\s;]+:[0-9]+/?([\\s,;]|$))).*");
     private static final String URL = "url";
     private static final String KEY = "key";
     private static final String CA_FILE = "ca-file";
@@ -116,9 +119,17 @@ record ProfileText(Path file, List<String> lines) {
             case "cafile" -> CA_FILE;
             default -> throw new IllegalArgumentException(place(at) + ": 'url =', 'key =' or 'ca-file =' is needed");
         };
-        if (entries.put(name, Words.trim(entry.group(2))) != null) {
+        if (entries.put(name, withoutComment(name, Words.trim(entry.group(2)))) != null) {
             throw new IllegalArgumentException(place(at) + ": the profile has its " + name + " in an earlier line");
         }
+    }
+
+    /** As in INI files, a semicolon after whitespace begins a comment. Before whole addresses it separates them, and a path may have one. */
+    private String withoutComment(String name, String value) {
+        if (name.equals(CA_FILE) && (PathText.exists(file.getParent() + "/" + value) || PathText.exists(value))) {
+            return value;
+        }
+        return (name.equals(URL) ? COMMENT_AFTER_URL : COMMENT).matcher(value).replaceFirst("");
     }
 
     private Profile profile(String name, Map<String, String> entries) {

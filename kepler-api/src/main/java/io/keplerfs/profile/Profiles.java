@@ -98,7 +98,8 @@ public final class Profiles {
      * Returns the profile that {@code KEPLER_PROFILE} names. Else it returns the profile {@value #DEFAULT} if there is one, unless a variable
      * gives an address or a key.
      *
-     * @throws IllegalArgumentException if the named profile is missing, or if {@code KEPLER_URL} has an address that it lacks
+     * @throws IllegalArgumentException if the named profile is missing, or if {@code KEPLER_URL} has an address that it lacks.
+     *     Also if one of the two is empty, and the call could go to another cluster for that
      */
     public static Optional<Profile> chosenBy(Map<String, String> variables) throws IOException {
         Function<String, String> value = name -> Words.bare(variables.getOrDefault(name, ""));
@@ -123,7 +124,15 @@ public final class Profiles {
                                 !Words.clean(variables.getOrDefault(name, "")).isEmpty());
         Optional<Profiles> profiles =
                 variablesDecide ? Optional.empty() : locate(variables).filter(found -> Files.exists(found.file));
-        return profiles.isPresent() ? profiles.get().find(DEFAULT) : Optional.empty();
+        Optional<Profile> fallback = profiles.isPresent() ? profiles.get().find(DEFAULT) : Optional.empty();
+        if (profiles.isPresent() && variables.containsKey("KEPLER_PROFILE")) {
+            throw new IllegalArgumentException(
+                    "KEPLER_PROFILE is set but empty. Name a profile, or unset it to call the default cluster");
+        } else if (fallback.isPresent() && variables.containsKey("KEPLER_URL")) {
+            throw new IllegalArgumentException(
+                    "KEPLER_URL is set but empty. Give an address, or unset it to use the profile " + DEFAULT);
+        }
+        return fallback;
     }
 
     /** The absolute path of the file, which need not exist. */

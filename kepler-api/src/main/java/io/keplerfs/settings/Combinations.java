@@ -1,6 +1,8 @@
 package io.keplerfs.settings;
 
 import io.keplerfs.text.HostText;
+import io.keplerfs.text.Placeholders;
+import io.keplerfs.text.Words;
 import io.keplerfs.values.HttpAccess;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +15,7 @@ public record Combinations(Map<Setting<?>, Object> values) {
     public void check() {
         checkAccess();
         checkSeeds();
+        checkInitialKey();
         if (Settings.NODE_TLS_CERT.find(values).isPresent() && !hasSecret()) {
             throw new IllegalArgumentException(
                     "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
@@ -55,6 +58,16 @@ public record Combinations(Map<Setting<?>, Object> values) {
             throw new IllegalArgumentException("SEEDS (seeds) names only this machine and no port, so it may mean this "
                     + "node or another one. Write " + seeds.get(0) + ":PORT with the gossip port of the first node");
         }
+    }
+
+    /** A node that has run before may have made the key already. It starts, warns, and creates no such key. */
+    private void checkInitialKey() {
+        Settings.KEY_SECRET
+                .find(values)
+                .filter(Placeholders::isUnexpandedSecret)
+                .filter(secret ->
+                        StoredLabel.in(Settings.DATA_DIRECTORY.get(values)).isEmpty())
+                .ifPresent(secret -> Words.named("INITIAL_KEY_SECRET (initialKey)", () -> Placeholders.secret(secret)));
     }
 
     private boolean hasSecret() {

@@ -2,9 +2,11 @@ package io.keplerfs.settings;
 
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.PathText;
+import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -109,6 +111,9 @@ public record Kind<T>(
     }
 
     private static Path checkPath(String option, Path path) {
+        if (path != null && !Files.exists(path) && path.toString().contains("${")) {
+            Words.named(option, () -> Placeholders.requireNone(path.toString()));
+        }
         return path != null && path.getFileSystem().equals(FileSystems.getDefault()) && path.startsWith("~")
                 ? Words.named(option, () -> PathText.argument(path.toString()))
                 : path;

@@ -75,6 +75,7 @@ public final class HostText {
                     "the address of a gateway takes no user and no password. Pass the key in KEPLER_KEY (Credentials)");
         }
         List<String> words = Words.list(text);
+        words.forEach(word -> Words.named("the address of a gateway", () -> Placeholders.requireNone(word)));
         return (words.isEmpty() ? List.of("") : words)
                 .stream().map(HostText::url).toList();
     }

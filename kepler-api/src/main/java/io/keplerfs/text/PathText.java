@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 /** Reads the path of a local file. Whatever exists under the very name that was given wins, so a node always finds its data again. */
 public final class PathText {
     private static final Pattern HOME = Pattern.compile("(~|\\$HOME|\\$\\{HOME})([/\\\\]+|$)");
-    private static final Pattern FOR_A_SHELL =
-            Pattern.compile("^~|^%\\w+%|\\$\\{\\w+}|(^|/)\\$[A-Z][A-Z_]+(/|$)|^[\"'][^\"']*$");
+    private static final Pattern FOR_A_SHELL = Pattern.compile(
+            "^~|^%\\w+%|\\$\\{[\\w.-]+([:?+=][^}]*)?}|\\$\\([A-Z][A-Z0-9_]+\\)|\\{\\{[^{}]+}}|(^|/)\\$[A-Z][A-Z_]+(/|$)|^[\"'][^\"']*$");
 
     private PathText() {}
 

@@ -44,17 +44,27 @@ public final class Placeholders {
         return requireNone(text);
     }
 
+    /** Removes {@value #LITERAL} where it has a meaning, and refuses nothing. */
+    public static String unescaped(String text) {
+        return text.startsWith(LITERAL) && isIn(text.substring(LITERAL.length()))
+                ? text.substring(LITERAL.length())
+                : text;
+    }
+
+    /** Whether {@link #secret} would refuse the text. */
+    public static boolean isUnexpandedSecret(String text) {
+        return isIn(text) && unescaped(text).equals(text);
+    }
+
     /**
      * As {@link #requireNone}, but {@code literal:${NAME}} gives the secret {@code ${NAME}}. A caller that reads its values again keeps
      * the given text, because the result would be refused.
      */
     public static String secret(String text) {
-        if (text.startsWith(LITERAL) && isIn(text.substring(LITERAL.length()))) {
-            return text.substring(LITERAL.length());
-        } else if (isIn(text)) {
+        if (isUnexpandedSecret(text)) {
             throw new IllegalArgumentException(PROBLEM
                     + ". Write the secret itself. If this really is the secret, put '" + LITERAL + "' before it");
         }
-        return text;
+        return unescaped(text);
     }
 }

@@ -42,6 +42,11 @@ public final class SecretText {
 
     /** Returns the meant secrets, in their order. */
     public static List<String> meant(List<String> literal) {
+        return written(literal).stream().map(Placeholders::unescaped).toList();
+    }
+
+    /** As {@link #meant}, but {@value Placeholders#LITERAL} stays before a secret. */
+    public static List<String> written(List<String> literal) {
         String lines = literal.stream().flatMap(SecretText::lines).collect(Collectors.joining("\n"));
         // One pair of quotes may stand around a whole list.
         return Words.clean(lines)

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.spi.Keyring;
+import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.SecretText;
+import io.keplerfs.text.Words;
 import java.nio.charset.Charset;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,7 +29,11 @@ final class ConfiguredSecrets {
      *
      * @param earlier fingerprints of the secrets that the node had before, in their order
      */
-    static List<String> choose(List<String> literal, List<String> earlier) {
+    static List<String> choose(List<String> given, List<String> earlier) {
+        checkExpanded(given, earlier);
+        List<String> literal = given.stream()
+                .map(text -> earlier.contains(Keyring.fingerprint(text)) ? text : Placeholders.unescaped(text))
+                .toList();
         List<String> chosen = chooseReading(literal, earlier);
         for (List<String> reading : readings(literal)) {
             // A JVM without a locale, or with one for Latin-1, decodes the bytes of a variable like this.
@@ -43,6 +49,24 @@ final class ConfiguredSecrets {
             }
         }
         return chosen;
+    }
+
+    /** A node that has run with such a secret must still start, or its cluster could not change the secret. */
+    private static void checkExpanded(List<String> literal, List<String> earlier) {
+        for (String secret : SecretText.written(literal)) {
+            boolean wasKnown = Stream.concat(
+                            Stream.of(secret), readings(literal).stream().flatMap(List::stream))
+                    .anyMatch(text -> text.contains(secret) && earlier.contains(Keyring.fingerprint(text)));
+            if (!wasKnown) {
+                Words.named("CLUSTER_SECRET (clusterSecret)", () -> Placeholders.secret(secret));
+            } else if (Placeholders.isUnexpandedSecret(secret)) {
+                log.warn(
+                        "the cluster secret {} is a variable that nothing has expanded, so whoever has seen the template knows it. "
+                                + "Change it, as 'kepler keys --help' says. Until then, a new node needs '{}' before it",
+                        Keyring.fingerprint(secret),
+                        Placeholders.LITERAL);
+            }
+        }
     }
 
     private static List<String> keep(List<String> misread, List<String> chosen, boolean isInUse) {

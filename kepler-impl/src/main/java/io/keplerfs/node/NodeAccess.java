@@ -15,6 +15,7 @@ import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
+import io.keplerfs.text.UrlHost;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
@@ -93,7 +94,9 @@ final class NodeAccess implements SignedLink.Signer {
     void gatewayListens(URI address, RandomGenerator random, CloseStack closeStack) {
         gateway = Optional.of(address);
         if (!hasSecret) {
-            writeAdminKey(AdminKey.create(address.getPort(), random), closeStack);
+            writeAdminKey(
+                    AdminKey.create(UrlHost.of(address).map(UrlHost::port).orElse(address.getPort()), random),
+                    closeStack);
         }
         if (!authenticator.isOpen()) {
             keepKeysFresh();

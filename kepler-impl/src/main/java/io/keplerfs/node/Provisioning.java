@@ -12,6 +12,7 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.text.Placeholders;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +59,14 @@ public final class Provisioning implements AutoCloseable {
     }
 
     void addKey(EmbeddedCluster cluster, String id, String secret) {
-        missing.add(new Step("access key " + id, () -> createKey(cluster, id, secret)));
+        if (Placeholders.isUnexpandedSecret(secret)) {
+            log.warn(
+                    "INITIAL_KEY_SECRET (initialKey) is a variable that nothing has expanded, so the access key {} is not created. "
+                            + "If it exists with that secret, remove it: whoever has seen the template can use it",
+                    id);
+            return;
+        }
+        missing.add(new Step("access key " + id, () -> createKey(cluster, id, Placeholders.unescaped(secret))));
     }
 
     public void start(ThreadFactory threads) {

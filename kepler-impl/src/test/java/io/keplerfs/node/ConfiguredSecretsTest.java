@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.spi.Keyring;
 import java.util.List;
@@ -38,6 +39,17 @@ class ConfiguredSecretsTest {
         assertUnderstandEachOther(added, Keyring.of(A));
         assertThat(start(given, updated)).isEqualTo(updated);
         assertThat(start(given, added)).isEqualTo(added);
+    }
+
+    @Test
+    void onlyANodeThatHasRunWithAnUnexpandedVariableKeepsIt() {
+        String variable = "${KEPLER_CLUSTER_SECRET}";
+        Keyring old = Keyring.of(variable);
+
+        assertThatThrownBy(() -> start(variable, Keyring.NONE)).hasMessageContaining("nothing has expanded");
+        assertThatThrownBy(() -> start(variable, Keyring.of(A))).hasMessageContaining("literal:");
+        assertThat(start(variable, old)).isEqualTo(old);
+        assertThat(start("literal:" + variable, Keyring.NONE)).isEqualTo(old);
     }
 
     @Test

@@ -35,6 +35,8 @@ public abstract class ClientCommand implements Callable<Integer> {
                     + "The key is KEPLER_KEY, else the root key of CLUSTER_SECRET. "
                     + "For https, KEPLER_CA_FILE names the PEM file of a private CA. "
                     + "Default: " + DEFAULT_NODE + ".")
+    private Optional<String> urlOption = Optional.empty();
+
     private String url = "";
 
     @Option(
@@ -70,7 +72,11 @@ public abstract class ClientCommand implements Callable<Integer> {
 
     /** Flags come before variables. */
     private Optional<Profile> chooseProfile() throws IOException {
-        if (profileName.isPresent()) {
+        url = urlOption.orElse("");
+        if (urlOption.map(Words::clean).filter(String::isEmpty).isPresent() && profileName.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--url is empty, perhaps because a variable is not set. Give an address, or leave it out");
+        } else if (profileName.isPresent()) {
             Profile named = Profiles.ofUser(environment.variables()).get(profileName.get());
             return Optional.of(url.isBlank() ? named : named.through(url));
         }

@@ -49,7 +49,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
     }
 
     /**
-     * Reads all settings. A flag overrides its variable, and that overrides the file. An empty value counts as not set.
+     * Reads all settings. A flag overrides its variable, and that overrides the file. An empty value counts as not set, see {@link Reading#checkEmpty}.
      *
      * @param flags values of flags, by variable name
      */
@@ -76,6 +76,9 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         private final List<Effective> effective = new ArrayList<>();
         private final Set<Setting<?>> given = new HashSet<>();
 
+        /** Settings that are named without a value, and so have their default. */
+        private final Set<Setting<?>> empty = new HashSet<>();
+
         /** What the builder has accepted. */
         private final Map<Setting<?>, Object> values = new HashMap<>();
 
@@ -91,6 +94,11 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
                 } else if (variable.isSetIn(config.variables())) {
                     take(variable, config.variables(), "config " + config);
                 } else {
+                    if (Stream.of(flags, environment, config.variables())
+                            .anyMatch(source -> source.containsKey(variable.name())
+                                    || source.containsKey(variable.name() + "_FILE"))) {
+                        empty.add(variable.setting());
+                    }
                     effective.add(new Effective(variable.name(), shownDefault(variable), "default"));
                 }
             }
@@ -147,6 +155,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
 
         private NodeSettings finish() {
             checkCombinations();
+            checkEmpty();
             Settings.TOGETHER.forEach(this::requireAllOrNone);
             if (problems.isEmpty()) {
                 try {
@@ -192,6 +201,21 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
                 problems.add(
                         0,
                         "NODE_ID is not set. Give each node its own name, such as NODE_ID=node-a or --node-id node-a");
+            }
+        }
+
+        /** These two defaults could lose or open files. A node that has run with them loses nothing when it starts again. */
+        private void checkEmpty() {
+            boolean hasRun = (values.containsKey(Settings.LABEL) || values.containsKey(Settings.DATA_DIRECTORY))
+                    && StoredLabel.in(Settings.DATA_DIRECTORY.get(values)).isPresent();
+            if (!hasRun && empty.contains(Settings.DATA_DIRECTORY)) {
+                problems.add("DATA_DIR is set but empty. Name a directory, or unset it to use ./data/$NODE_ID");
+            }
+            boolean isOpenOnPurpose = Settings.INSECURE_NETWORK.get(values)
+                    || given.stream().anyMatch(setting -> setting.variable().equals("HTTP_AUTH"));
+            if (!hasRun && !isOpenOnPurpose && empty.contains(Settings.CLUSTER_SECRETS)) {
+                problems.add(
+                        "CLUSTER_SECRET is set but empty, so every caller could read and delete files. Give a secret, or unset it");
             }
         }
 

@@ -1,6 +1,7 @@
 package io.keplerfs.cli.bench.target;
 
 import io.keplerfs.text.HostText;
+import io.keplerfs.text.UrlHost;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -28,7 +29,8 @@ import javax.net.ssl.TrustManagerFactory;
 record Endpoint(URI url, Optional<Path> caFile) {
     static Endpoint parse(String given, Optional<Path> caFile) {
         String url = given.contains("@") ? given : HostText.urls(given).get(0).toString();
-        if (!url.matches("https?://[^/@?#\\s]+/?") || URI.create(url).getHost() == null) {
+        if (!url.matches("https?://[^/@?#\\s]+/?")
+                || UrlHost.of(URI.create(url)).isEmpty()) {
             throw new IllegalArgumentException("a url has only scheme, host and port, as in http://127.0.0.1:3000");
         }
         return new Endpoint(URI.create(url), caFile);
@@ -39,9 +41,11 @@ record Endpoint(URI url, Optional<Path> caFile) {
     }
 
     InetSocketAddress resolve() throws IOException {
-        int defaultPort = usesTls() ? 443 : 80;
-        return new InetSocketAddress(
-                InetAddress.getByName(url.getHost()), url.getPort() < 0 ? defaultPort : url.getPort());
+        return new InetSocketAddress(InetAddress.getByName(host().name()), host().portFor(url.getScheme()));
+    }
+
+    private UrlHost host() {
+        return UrlHost.of(url).orElseThrow();
     }
 
     /** Makes the TLS handshake, and checks the certificate and its name. */
@@ -49,7 +53,7 @@ record Endpoint(URI url, Optional<Path> caFile) {
         try {
             SSLContext context = caFile.isPresent() ? trusting(caFile.get()) : SSLContext.getDefault();
             SSLSocket socket =
-                    (SSLSocket) context.getSocketFactory().createSocket(plain, url.getHost(), plain.getPort(), true);
+                    (SSLSocket) context.getSocketFactory().createSocket(plain, host().name(), plain.getPort(), true);
             SSLParameters parameters = socket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             socket.setSSLParameters(parameters);
