@@ -106,7 +106,7 @@ function suspect({ nodes }) {
   if (silent.length === 0) return null;
   const seconds = silent[0].verdictWithinSeconds;
   const asking = `asking ${verb(silent, 'it', 'them')}${seconds ? `, which takes up to ${seconds} seconds` : ''}`;
-  const title = `${names(silent)} ${verb(silent, 'is', 'are')} silent`;
+  const title = `${names(silent)} ${verb(silent, 'is', 'are')} unreachable`;
   return say('warn', title, `The other nodes are ${asking}. ${GOES_ON}`);
 }
 

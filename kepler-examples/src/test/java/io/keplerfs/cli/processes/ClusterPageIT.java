@@ -65,7 +65,7 @@ class ClusterPageIT {
         browser.awaitText("h1", "node-d does not answer");
         System.out.println("page.dead_after_millis: " + (System.nanoTime() - killedNanos) / 1_000_000);
         assertThat(browser.evaluate("[...headlines].join()").getAsString())
-                .contains("node-d is silent", "up to 24 seconds");
+                .contains("node-d is unreachable", "up to 24 seconds");
         browser.awaitText(".headline", "min more, the other nodes make new replicas")
                 .awaitText(".trouble", "1");
         check(browser.awaitText(".events", "node-d is dead"), "dead");

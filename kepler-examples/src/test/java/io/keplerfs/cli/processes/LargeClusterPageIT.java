@@ -19,7 +19,7 @@ class LargeClusterPageIT {
             List.of("madeUp.repair({checking: ['n4']})", "node-004 is still comparing"),
             List.of("madeUp.repair({damagedCopies: 2})", "2 replicas are damaged"),
             List.of("madeUp.member(4, {diskFull: true})", "The disk of node-004 is nearly full"),
-            List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is silent"),
+            List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is unreachable"),
             List.of("madeUp.member(4, {state: 'dead'})", "two replicas of everything are left"),
             List.of(
                     "madeUp.member(3, {state: 'left'}); madeUp.member(4, {state: 'dead'}); madeUp.member(3, {})",
