@@ -26,9 +26,9 @@ class DocumentedNamesTest {
     private static final Pattern NAME =
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
-    /** Headers of HTTP, and an event of the flight recorder. */
+    /** Headers of HTTP, and events of S3 and the flight recorder. */
     private static final Set<String> FOREIGN =
-            Set.of("Allow", "Authorization", "ETag", "Expect", "Forwarded", "Repair");
+            Set.of("Allow", "Authorization", "ETag", "Expect", "Forwarded", "ObjectCreated", "Repair");
 
     private static final List<String> JDK_PREFIXES =
             List.of("", "java.io.", "java.lang.", "java.util.", "java.util.function.");
