@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -49,8 +50,13 @@ public interface MirrorCopy extends AutoCloseable {
      * Copies the files from the target into the bucket, with type, metadata, notes and parts. They get new ids and dates. A copy
      * whose bytes are not those of its original is not written. A damaged file of the bucket is replaced. Nothing is deleted.
      *
+     * <p>The index at the target tells which files the backup should have. The listener hears of each that is missing, too old or
+     * foreign, and the report is then not clean. Such a copy never replaces a file. See {@link Report#completeAt()} for a backup
+     * without an index.
+     *
      * <p>A bucket that is missing is made with the settings of the original, without its mirrors, webhooks and quota. One that exists gets
-     * the settings that it lacks.
+     * the settings that it lacks. A bucket with another name gets no policy, and files keep their grants as {@link
+     * io.keplerfs.CopyAccess} says.
      *
      * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty
      * @throws io.keplerfs.PreconditionFailedException if the copy is of a bucket with another name, and this bucket has files, unless
@@ -84,11 +90,11 @@ public interface MirrorCopy extends AutoCloseable {
         LATER,
         /** The file was written while it was compared. */
         CHANGING,
-        /** The target lacks the file. For the key {@code .kepler/claim}, the detail says why it may lack any file. */
+        /** The target lacks the file, or its version of that time. For the key {@code .kepler/claim}, the detail says why it may lack any file. */
         MISSING,
-        /** Only the target has the file. */
+        /** Only the target has the file. In a restore, it is the copy of a file that was deleted. */
         EXTRA,
-        /** The target has another version. */
+        /** The target has another version, or an object that no mirror has written. */
         DIFFERENT,
         /** The copy is damaged, or a call for it has failed. */
         FAILED;
@@ -114,10 +120,18 @@ public interface MirrorCopy extends AutoCloseable {
      *
      * @param counts the number of files with each outcome that has occurred
      * @param bytes the size of the files that are equal or restored
+     * @param completeAt the backup has all changes before this time, by the clock of its source. It is at most about an hour ago while
+     *     the mirror keeps up. Empty if the backup has no index, as before format level 3. A clean restore then does not show that
+     *     no file is missing
      */
-    record Report(Map<Outcome, Long> counts, long bytes) {
+    record Report(Map<Outcome, Long> counts, long bytes, Optional<Instant> completeAt) {
         public Report {
             counts = Map.copyOf(counts);
+        }
+
+        /** For a backup without an index. */
+        public Report(Map<Outcome, Long> counts, long bytes) {
+            this(counts, bytes, Optional.empty());
         }
 
         /** The number of files with this outcome. */
@@ -135,25 +149,47 @@ public interface MirrorCopy extends AutoCloseable {
     final class RestoreOptions {
         private final Optional<Instant> time;
         private final boolean overwrites;
+        private final Optional<Duration> maxAge;
 
-        private RestoreOptions(Optional<Instant> time, boolean overwrites) {
+        private RestoreOptions(Optional<Instant> time, boolean overwrites, Optional<Duration> maxAge) {
+            this.maxAge = maxAge;
             this.time = time;
             this.overwrites = overwrites;
         }
 
         /** Restores the current copies. A file of the bucket is replaced only if it is older than the original of its copy. */
         public static RestoreOptions defaults() {
-            return new RestoreOptions(Optional.empty(), false);
+            return new RestoreOptions(Optional.empty(), false, Optional.empty());
         }
 
         /** Sets {@link #time()}. The target must keep versions. */
         public RestoreOptions withTime(Instant value) {
-            return new RestoreOptions(Optional.of(value), overwrites);
+            return new RestoreOptions(Optional.of(value), overwrites, maxAge);
         }
 
         /** Replaces {@link #overwrites()}. */
         public RestoreOptions withOverwrite(boolean value) {
-            return new RestoreOptions(time, value);
+            return new RestoreOptions(time, value, maxAge);
+        }
+
+        /**
+         * Sets {@link #maxAge()}.
+         *
+         * @throws IllegalArgumentException unless it is positive
+         */
+        public RestoreOptions withMaxAge(Duration value) {
+            if (value.isNegative() || value.isZero()) {
+                throw new IllegalArgumentException("the greatest age of a backup must be positive, and is " + value);
+            }
+            return new RestoreOptions(time, overwrites, Optional.of(value));
+        }
+
+        /**
+         * The report is not clean if its {@link Report#completeAt()} is unknown, or longer than this before now or before {@link
+         * #time()}. The files are restored all the same.
+         */
+        public Optional<Duration> maxAge() {
+            return maxAge;
         }
 
         /** Restores the copies that the target had at this time, by its own clock. Empty for the current ones. */

@@ -1,6 +1,7 @@
 package io.keplerfs.follow;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.follow.targets.FollowClock;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,7 @@ import java.util.random.RandomGenerator;
  * @param node its label
  * @param followed finds the buckets that have rules. It reads only buckets that have changed
  * @param forcedEpoch tells the last view that an operator has forced, 0 for none
+ * @param level tells the format level of the cluster
  * @param random thread-safe
  */
 public record FollowEnvironment(
@@ -22,6 +24,7 @@ public record FollowEnvironment(
         String node,
         Supplier<CompletableFuture<Set<String>>> followed,
         LongSupplier forcedEpoch,
+        Supplier<FormatLevel> level,
         FollowClock clock,
         ThreadFactory threads,
         RandomGenerator random) {}

@@ -1,6 +1,7 @@
 package io.keplerfs.follow;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.SourceNode;
 import io.keplerfs.values.Target;
@@ -21,7 +22,10 @@ public final class Followers implements AutoCloseable {
         this(
                 environment,
                 targets,
-                new Deliveries(new SourceNode(environment.random().nextLong(), environment.forcedEpoch())));
+                new Deliveries(new SourceNode(
+                        environment.random().nextLong(),
+                        environment.forcedEpoch(),
+                        () -> environment.level().get().has(FormatLevel.THREE))));
     }
 
     public Followers(FollowEnvironment environment, Collection<Target> targets, Delivery.Factory deliveries) {

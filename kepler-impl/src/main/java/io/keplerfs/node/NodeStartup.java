@@ -234,6 +234,7 @@ final class NodeStartup {
                             .ownership()
                             .map(now -> now.newest().lineage())
                             .orElse(0L),
+                    parts.views()::level,
                     new MachineClock(time::millis),
                     threads.of("follow"),
                     random);

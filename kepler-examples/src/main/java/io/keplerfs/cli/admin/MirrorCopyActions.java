@@ -20,6 +20,7 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -66,6 +67,13 @@ final class MirrorCopyActions {
             description = "For restore: the bucket at the target. Default: the target's field 'bucket', else BUCKET.")
     private Optional<String> targetBucket = Optional.empty();
 
+    @Option(
+            names = "--max-age",
+            paramLabel = "TIME",
+            description =
+                    "For restore: fail if the backup lacks more than this much of the latest changes, such as 24h.")
+    private Optional<String> maxAge = Optional.empty();
+
     private long lines;
 
     /** The findings that are of the whole backup, and of no file. */
@@ -79,6 +87,7 @@ final class MirrorCopyActions {
         requireAction(action, bytes, "--bytes", "verify");
         requireAction(action, force, "--force", "adopt");
         requireAction(action, to.isPresent(), "--to", "restore");
+        requireAction(action, maxAge.isPresent(), "--max-age", "restore");
         requireAction(action, overwrite, "--overwrite", "restore");
         requireAction(action, targetBucket.isPresent(), "--target-bucket", "restore");
         if (file.isPresent() && !ACTIONS.contains(action)) {
@@ -122,6 +131,12 @@ final class MirrorCopyActions {
                     ? copy.verify(bytes, listener)
                     : copy.restore(restoreOptions(output), listener);
             output.result(() -> bucket + "  " + asText(report), () -> asJson(report, names(bucket, target)));
+            if (report.completeAt().isPresent()) {
+                output.note("The backup is as of " + report.completeAt().get().truncatedTo(ChronoUnit.SECONDS));
+            } else if (report.isClean()) {
+                output.note("The backup has no index, so a restore cannot tell whether the target has lost files."
+                        + " A mirror writes one from format level 3 on");
+            }
             if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
                 output.note("--overwrite replaces the files that were kept");
             }
@@ -148,7 +163,10 @@ final class MirrorCopyActions {
     }
 
     private MirrorCopy.RestoreOptions restoreOptions(Output output) {
-        MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
+        MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
+        MirrorCopy.RestoreOptions options = maxAge.map(
+                        text -> Words.named("--max-age", () -> plain.withMaxAge(TimeText.duration(text))))
+                .orElse(plain);
         Optional<Instant> time = to.map(text -> Words.named("--to", () -> TimeText.restorePoint(text, Instant.now())));
         time.ifPresent(then -> output.note("Restoring what the target had at " + then));
         return time.map(options::withTime).orElse(options);
@@ -194,6 +212,7 @@ final class MirrorCopyActions {
             json.addProperty(word(outcome), report.count(outcome));
         }
         json.addProperty("bytes", report.bytes());
+        report.completeAt().ifPresent(time -> json.addProperty("completeAt", time.toString()));
         return json;
     }
 

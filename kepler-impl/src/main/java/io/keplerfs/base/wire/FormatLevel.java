@@ -38,6 +38,7 @@ public enum FormatLevel {
      * <ul>
      *   <li>format 3 of {@code node.json}
      *   <li>format 4 of the payload of a file, which tells since when its newest version is the newest
+     *   <li>the index of a backup, and its note in the state of a follower. A mirror of ded580ac would let it go out of date
      * </ul>
      */
     THREE(3);

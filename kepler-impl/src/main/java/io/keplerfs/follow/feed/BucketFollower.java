@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -188,7 +189,7 @@ public final class BucketFollower implements AutoCloseable {
     }
 
     /** The work for one rule of one bucket. */
-    private final class Run {
+    private final class Run implements Delivery.Position {
         private final FollowerState state;
         private final FailedChanges failed;
         private FollowRule rule;
@@ -197,6 +198,8 @@ public final class BucketFollower implements AutoCloseable {
         /** The batch that has begun. */
         private @Nullable Batch batch;
 
+        private @Nullable Object kept;
+        private boolean isCaughtUp;
         private boolean isGreeted;
         private boolean isTurnOfComparison;
         private String comparisonProblem = "";
@@ -236,8 +239,8 @@ public final class BucketFollower implements AutoCloseable {
         private Duration attempt(BucketInfo source) throws InterruptedException {
             long changesBefore = state.changes;
             try {
-                work(source);
-                report(comparisonProblem, false);
+                String ofDelivery = work(source).problem();
+                report(comparisonProblem.isEmpty() ? Excerpt.ofMessage(ofDelivery) : comparisonProblem, false);
                 retryAfter = FIRST_RETRY;
                 return pause;
             } catch (OperatorNeededException stop) {
@@ -257,7 +260,7 @@ public final class BucketFollower implements AutoCloseable {
             }
         }
 
-        private void work(BucketInfo source) throws IOException, InterruptedException {
+        private Delivery work(BucketInfo source) throws IOException, InterruptedException {
             Delivery open = open(source);
             if (isDue(tickAtNanos)) {
                 open.tick(source);
@@ -271,6 +274,7 @@ public final class BucketFollower implements AutoCloseable {
             current.deliver(open, setup.crew, state, failed);
             batch = null;
             open.afterChanges(state.complete.isPresent(), failed.size() > 0);
+            return open;
         }
 
         private Delivery open(BucketInfo source) throws IOException {
@@ -284,7 +288,7 @@ public final class BucketFollower implements AutoCloseable {
             }
             Delivery opened = setup.deliveries.open(setup.cluster, source, rule, setup.link);
             delivery.set(opened);
-            opened.begin(this::forget);
+            opened.begin(this);
             if (!isGreeted && state.cursor.equals(rule.from())) {
                 opened.greet();
                 isGreeted = true;
@@ -310,11 +314,11 @@ public final class BucketFollower implements AutoCloseable {
             if (state.comparing.isEmpty() && nowMillis - state.compared >= COMPARE_EVERY.toMillis()) {
                 state.comparing = Optional.of("");
             }
-            isTurnOfComparison = !isTurnOfComparison && isComparing();
+            isTurnOfComparison = !isTurnOfComparison && isComparisonDue();
             return isTurnOfComparison ? fromComparison(open) : fromFeed(open);
         }
 
-        private boolean isComparing() {
+        private boolean isComparisonDue() {
             return state.comparing.isPresent() && state.complete.isPresent() && isDue(compareAtNanos);
         }
 
@@ -329,18 +333,19 @@ public final class BucketFollower implements AutoCloseable {
             return new Batch(selected.changes(), () -> {
                 state.memo = selected.memo();
                 state.cursor = Optional.of(page.cursor());
+                isCaughtUp = !page.more();
                 if (state.complete.isEmpty() && !page.more()) {
                     saveSoon();
                 }
                 if (state.complete.isPresent() || !page.more()) {
-                    state.complete = completeMillis(feed.name(), page.cursor());
+                    state.complete = BucketFollower.completeMillis(feed.name(), page.cursor());
                 }
                 pause = pauseAfter(page);
             });
         }
 
         private Duration pauseAfter(ChangePage page) {
-            if (page.more() || isComparing()) {
+            if (page.more() || isComparisonDue()) {
                 return Duration.ZERO;
             }
             return page.changes().isEmpty()
@@ -352,7 +357,7 @@ public final class BucketFollower implements AutoCloseable {
             // The cursor of a deleted bucket expires too. The next step finds that its rule is gone.
             if (source().filter(state::isOf).isPresent()) {
                 long completeMillis = state.cursor
-                        .flatMap(cursor -> completeMillis(feed.name(), cursor))
+                        .flatMap(cursor -> BucketFollower.completeMillis(feed.name(), cursor))
                         .orElse(clock.clusterMillis());
                 open.cursorExpired(Duration.ofMillis(clock.clusterMillis() - completeMillis), describe(expired));
                 log.warn(
@@ -393,17 +398,66 @@ public final class BucketFollower implements AutoCloseable {
             });
         }
 
-        private void forget() throws KeplerException {
+        @Override
+        public void forget() throws KeplerException {
             beginAt(Optional.empty());
             save();
         }
 
-        private void beginAt(Optional<String> cursor) {
+        @Override
+        public void confirm() throws KeplerException {
+            save();
+        }
+
+        @Override
+        public boolean isAtStart() {
+            return state.cursor.isEmpty();
+        }
+
+        @Override
+        public boolean isCaughtUp() {
+            return isCaughtUp;
+        }
+
+        @Override
+        public Optional<Long> completeMillis() {
+            return state.complete;
+        }
+
+        @Override
+        public boolean isComparing() {
+            return state.comparing.isPresent();
+        }
+
+        @Override
+        public void compareAgain() {
             batch = null;
-            state.cursor = cursor;
-            state.memo = "";
-            state.complete = cursor.flatMap(text -> completeMillis(feed.name(), text));
             state.comparing = Optional.of("");
+        }
+
+        @Override
+        public String note() {
+            return state.note;
+        }
+
+        @Override
+        public void note(String text) {
+            state.note = text;
+        }
+
+        @Override
+        public <T> T kept(Class<T> type, Supplier<T> first) {
+            kept = kept == null ? first.get() : kept;
+            return type.cast(kept);
+        }
+
+        private void beginAt(Optional<String> cursor) {
+            compareAgain();
+            isCaughtUp = false;
+            state.note = "";
+            state.memo = "";
+            state.cursor = cursor;
+            state.complete = cursor.flatMap(text -> BucketFollower.completeMillis(feed.name(), text));
         }
 
         /** Changes the problem, and logs the change from one kind of trouble to another. */

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Brings the changes of one bucket to one target: a mirror, or a webhook. Its calls block, and must end when their thread is
@@ -30,11 +31,36 @@ public interface Delivery extends AutoCloseable {
         Delivery open(KeplerCluster cluster, BucketInfo source, FollowRule rule, TargetLink link) throws IOException;
     }
 
-    /** The stored position of the follower. */
-    @FunctionalInterface
+    /** The position of the follower. It outlives a delivery, and is not for {@link #deliver}. */
     interface Position {
-        /** Makes the follower begin with every file. That is durable when the call returns. */
+        /** Makes the follower begin with every file, and empties the note. That is durable when the call returns. */
         void forget() throws IOException;
+
+        /** Stores the position. That fails if a later holder of the lease has stored one. */
+        void confirm() throws IOException;
+
+        /** Whether no page of the pass over all files is done. */
+        boolean isAtStart();
+
+        /** Whether the last page of the feed had no more changes behind it. */
+        boolean isCaughtUp();
+
+        /** Up to when all changes are delivered, by the time of the cluster. Empty until a pass over all files has ended. */
+        Optional<Long> completeMillis();
+
+        /** Whether a comparison runs or is due. */
+        boolean isComparing();
+
+        /** Makes a comparison begin from the first key, and a page that has begun come again. */
+        void compareAgain();
+
+        /** A text of the delivery that is stored with the cursor. */
+        String note();
+
+        void note(String text);
+
+        /** The one object that the deliveries of this follower hand on to each other in memory. */
+        <T> T kept(Class<T> type, Supplier<T> first);
     }
 
     /**
@@ -58,8 +84,13 @@ public interface Delivery extends AutoCloseable {
     /** Runs after each page, and before its cursor is stored. */
     default void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {}
 
-    /** Runs after changes were read, and before they are delivered. */
-    default void beforeChanges() throws IOException {}
+    /** Runs after this many changes were read, and before they are delivered. */
+    default void beforeChanges(int count) throws IOException {}
+
+    /** What an operator should know although changes arrive. Empty if there is nothing. */
+    default String problem() {
+        return "";
+    }
 
     /** Runs about every ten seconds, also in a quiet bucket. */
     default void tick(BucketInfo source) throws IOException {}

@@ -40,6 +40,9 @@ public final class FollowerState {
     /** When the last comparison ended. */
     long compared;
 
+    /** See {@link Delivery.Position#note()}. */
+    String note = "";
+
     int failedKeys;
 
     /** When the failed keys were last tried, and the {@link FollowRule#resumes} of that time. */
@@ -117,6 +120,9 @@ public final class FollowerState {
         complete.ifPresent(millis -> json.addProperty("complete", millis));
         comparing.ifPresent(position -> json.addProperty("comparing", position));
         json.addProperty("compared", compared);
+        if (!note.isEmpty()) {
+            json.addProperty("note", note);
+        }
         json.addProperty("failedKeys", failedKeys);
         json.addProperty("retried", retried);
         json.addProperty("resumes", resumes);
@@ -148,6 +154,7 @@ public final class FollowerState {
         state.complete = Optional.ofNullable(json.get("complete")).map(JsonElement::getAsLong);
         state.comparing = Optional.ofNullable(json.get("comparing")).map(JsonElement::getAsString);
         state.compared = json.get("compared").getAsLong();
+        state.note = json.has("note") ? json.get("note").getAsString() : "";
         state.failedKeys = json.get("failedKeys").getAsInt();
         state.retried = json.get("retried").getAsLong();
         state.resumes = json.get("resumes").getAsInt();

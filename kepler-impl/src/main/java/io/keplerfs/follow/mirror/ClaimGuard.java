@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
@@ -37,6 +38,10 @@ final class ClaimGuard {
     private volatile Optional<Found> found = Optional.empty();
     private volatile MirrorRuns runs = MirrorRuns.NONE;
 
+    /** Whether the claim was read for the present step. */
+    @GuardedBy("this")
+    private boolean isChecked = true;
+
     private record Found(Site.Entry entry, MirrorClaim claim) {}
 
     ClaimGuard(KeplerCluster cluster, BucketInfo source, Site site, TargetLink link, SourceNode node) {
@@ -71,28 +76,42 @@ final class ClaimGuard {
         if (hasOtherSettings(now)) {
             advance();
         } else {
-            requireClaim();
-            requireCurrent(stored.read());
+            check();
+        }
+    }
+
+    synchronized void check() throws IOException {
+        requireClaim();
+        requireCurrent(stored.read());
+        isChecked = true;
+    }
+
+    private synchronized void checkIfSkipped() throws IOException {
+        if (!isChecked) {
+            check();
         }
     }
 
     /** Writes into the claim how far the follower has come. A site stays complete while a later pass only checks its files. */
-    void tell(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {
-        if (!coverageWith(hasPassedAllFiles, hasFailedKeys).equals(coverage())) {
+    void tell(boolean hasPassedAllFiles, boolean hasFailedKeys, boolean hasIndex) throws IOException {
+        if (!coverageWith(hasPassedAllFiles, hasFailedKeys, hasIndex).equals(coverage())) {
             takeStep();
-            writeClaim(coverageWith(hasPassedAllFiles, hasFailedKeys));
+            writeClaim(coverageWith(hasPassedAllFiles, hasFailedKeys, hasIndex));
         }
     }
 
-    private MirrorClaim.Coverage coverageWith(boolean hasPassedAllFiles, boolean hasFailedKeys) {
+    /** A backup that was made without an index needs one from the time on at which it has got it. A new one needs it at once. */
+    private MirrorClaim.Coverage coverageWith(boolean hasPassedAllFiles, boolean hasFailedKeys, boolean hasIndex) {
         MirrorClaim.Coverage told = coverage();
+        long nowMillis = link.clock().wall().toEpochMilli();
+        boolean needsIndex = hasIndex
+                || (told.firstCompleteMillis() == 0 && node.keepsIndex().getAsBoolean());
         return hasPassedAllFiles
                 ? new MirrorClaim.Coverage(
                         true,
-                        told.firstCompleteMillis() > 0
-                                ? told.firstCompleteMillis()
-                                : link.clock().wall().toEpochMilli(),
-                        hasFailedKeys)
+                        told.firstCompleteMillis() > 0 ? told.firstCompleteMillis() : nowMillis,
+                        hasFailedKeys,
+                        told.indexSinceMillis() == 0 && needsIndex ? nowMillis : told.indexSinceMillis())
                 : told;
     }
 
@@ -112,12 +131,35 @@ final class ClaimGuard {
         }
     }
 
+    /** Makes the mark for the next copy, and leaves the claim unread unless a copy is to be replaced or deleted. */
+    void advanceUnchecked() throws IOException {
+        if (runs.runs().isEmpty() || hasOtherSettings(source) || isOutdated(found.orElseThrow())) {
+            advance();
+            return;
+        }
+        try {
+            storeStep();
+        } catch (OperatorNeededException | TargetDownException perhapsOfAnOldClaim) {
+            advance();
+            return;
+        }
+        synchronized (this) {
+            isChecked = false;
+        }
+    }
+
     MirrorMark mark() {
         return runs.last();
     }
 
+    /** Empty if this delivery has taken none. */
+    Optional<Long> lastStep() {
+        return runs.runs().isEmpty() ? Optional.empty() : Optional.of(mark().step());
+    }
+
     /** Refuses to replace or delete a copy that was made after the state to which the source has gone back. */
     void requireNotNewer(Site.Entry copy) throws IOException {
+        checkIfSkipped();
         requireSameHistory(found.orElseThrow().claim());
         Optional<MirrorMark> mark = copy.origin().map(Origin::mark);
         // Another node may have taken steps since this one has read the runs.
@@ -135,6 +177,13 @@ final class ClaimGuard {
 
     private void takeStep() throws IOException {
         requireClaim();
+        storeStep();
+        synchronized (this) {
+            isChecked = true;
+        }
+    }
+
+    private void storeStep() throws IOException {
         runs = stored.change(present -> {
             requireCurrent(present);
             return nextStep(present);

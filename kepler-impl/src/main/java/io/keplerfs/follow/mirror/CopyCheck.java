@@ -5,6 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 
 /** Tells how a file and its copy differ. Thread-safe. */
 final class CopyCheck {
@@ -28,8 +29,8 @@ final class CopyCheck {
     }
 
     /** Whether the file was written before the original of the copy was. */
-    static boolean isOlder(FileInfo file, Site.Entry copy, Site.Listed listed) {
-        return file.modifiedAt().isBefore(copy.origin().map(Origin::writtenAt).orElse(listed.arrivedAt()));
+    static boolean isOlder(FileInfo file, Site.Entry copy, Instant arrivedAt) {
+        return file.modifiedAt().isBefore(copy.origin().map(Origin::writtenAt).orElse(arrivedAt));
     }
 
     /** Opens the whole copy. The call or the stream fails with a CorruptFileException unless all is as the mirror wrote it. */

@@ -12,6 +12,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -176,11 +177,16 @@ final class FileWalk implements AutoCloseable {
     }
 
     /** Waits for all jobs. */
-    MirrorCopy.Report report() throws IOException {
+    void await() throws IOException {
         acquire(WORKERS);
         idle.release(WORKERS);
+    }
+
+    /** Waits for all jobs, and sums them up. */
+    MirrorCopy.Report report(Optional<Instant> completeAt) throws IOException {
+        await();
         synchronized (this) {
-            return new MirrorCopy.Report(counts, bytes);
+            return new MirrorCopy.Report(counts, bytes, completeAt);
         }
     }
 

@@ -103,7 +103,16 @@ public final class KeplerSite implements Site {
 
     @Override
     public Page listAfter(String key) throws KeplerException {
-        ListPage page = bucket.listPage(ListingComparison.after(key));
+        return current("", key);
+    }
+
+    @Override
+    public Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws KeplerException {
+        return ofVersions ? versions(prefix, next) : current(prefix, next.orElse(""));
+    }
+
+    private Page current(String prefix, String key) throws KeplerException {
+        ListPage page = bucket.listPage(ListingComparison.after(prefix, key));
         return new Page(
                 page.files().stream()
                         .map(file ->
@@ -112,12 +121,17 @@ public final class KeplerSite implements Site {
                 page.next());
     }
 
-    /** The text that continues it is the id of the last version, or zeros, and then the last key. */
     @Override
     public Page listVersions(Optional<String> next) throws KeplerException {
+        return versions("", next);
+    }
+
+    /** The text that continues it is the id of the last version, or zeros, and then the last key. */
+    private Page versions(String prefix, Optional<String> next) throws KeplerException {
         VersionPage page = bucket.versions()
                 .listPage(
                         ListingComparison.after(
+                                prefix,
                                 next.map(text -> text.substring(VERSION_DIGITS)).orElse("")),
                         next.map(text -> VersionId.parse(text.substring(0, VERSION_DIGITS)))
                                 .filter(id -> !id.equals(VersionId.NONE)));
@@ -160,6 +174,11 @@ public final class KeplerSite implements Site {
                     bytes,
                     seen);
         }
+    }
+
+    @Override
+    public void overwrite(String key, byte[] content) throws KeplerException {
+        bucket.put(key, content);
     }
 
     /** The copies keep the ACLs of their originals for a restore. So this bucket must ignore those that the source ignores. */

@@ -25,24 +25,35 @@ import java.util.Optional;
  *       work of its successor, where a condition could not tell.
  * </ol>
  */
-record KeyCopy(Bucket source, Site site, ClaimGuard guard, TargetLink link, boolean deletes) {
+record KeyCopy(Bucket source, Site site, KnownNames names, ClaimGuard guard, TargetLink link, boolean deletes) {
     /** A key that changes faster than it is copied must not hold up the others. The feed names it again. */
     private static final int MOST_ROUNDS = 4;
 
     /** Such a file is read once, for its hash and to be sent. */
     private static final int SMALL_BYTES = 256 << 10;
 
-    /** Returns the number of bytes that were sent. */
-    long run(String key) throws IOException {
-        long sentBytes = 0;
+    /**
+     * What a call has left at the site.
+     *
+     * @param origin of the copy. Empty if there is none that a mirror has written
+     */
+    record Result(Optional<Origin> origin, long sentBytes) {}
+
+    Result run(String key) throws IOException {
+        Result result = new Result(Optional.empty(), 0);
         for (int round = 1; round <= MOST_ROUNDS; round++) {
-            Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
+            boolean isNew = round == 1 && names.lacks(SiteKeys.ofCopy(key));
+            Optional<Site.Entry> copy = isNew ? Optional.empty() : site.stat(SiteKeys.ofCopy(key), Optional.empty());
             Optional<FileSnapshot> file = StoredContent.find(source, key);
-            if (isInOrder(copy, file)) {
-                break;
+            if (isNew && file.isEmpty()) {
+                // No condition would notice a copy that a former holder of the lease has written after the listing.
+                continue;
+            } else if (isInOrder(copy, file)) {
+                return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes);
             }
             try {
-                sentBytes += write(key, copy, file);
+                Result written = write(key, copy, file);
+                result = new Result(written.origin, result.sentBytes + written.sentBytes);
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
                     throw new KeyRefusedException(
@@ -61,7 +72,7 @@ record KeyCopy(Bucket source, Site site, ClaimGuard guard, TargetLink link, bool
                 break;
             }
         }
-        return sentBytes;
+        return result;
     }
 
     private boolean isInOrder(Optional<Site.Entry> copy, Optional<FileSnapshot> file) {
@@ -89,11 +100,11 @@ record KeyCopy(Bucket source, Site site, ClaimGuard guard, TargetLink link, bool
                 .equals(before.map(FileSnapshot::info).map(Fingerprint::of));
     }
 
-    private long write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file) throws IOException {
+    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file) throws IOException {
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
             site.delete(copy.get().key(), copy.get().etag());
-            return 0;
+            return new Result(Optional.empty(), 0);
         }
         FileInfo info = file.get().info();
         Site.Content content;
@@ -107,13 +118,19 @@ record KeyCopy(Bucket source, Site site, ClaimGuard guard, TargetLink link, bool
         if (copy.isPresent()) {
             if (looksLike(copy.get(), info)
                     && copy.get().origin().orElseThrow().sha256().equals(sha256)) {
-                return 0;
+                return new Result(copy.get().origin(), 0);
             }
             guard.requireNotNewer(copy.get());
         }
         Origin origin = new Origin(Fingerprint.of(info), sha256, info.modifiedAt(), guard.mark());
-        site.put(SiteKeys.ofCopy(key), origin, new Paced(content, link), copy.map(Site.Entry::etag));
-        return info.sizeBytes();
+        String name = SiteKeys.ofCopy(key);
+        names.add(name);
+        if (copy.isPresent()) {
+            site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
+        } else {
+            site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
+        }
+        return new Result(Optional.of(origin), info.sizeBytes());
     }
 
     private void pause() throws InterruptedIOException {

@@ -15,10 +15,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Compares the listings of a bucket and of its site by name and size. It holds one page of each. */
-record ListingComparison(Bucket source, Site site, boolean deletes) {
+record ListingComparison(Bucket source, Site site, boolean deletes, boolean namesAllFiles) {
     /** Lists the keys above this one, or all for an empty text. */
     static ListOptions after(String key) {
-        return key.isEmpty() ? ListOptions.prefix("") : ListOptions.prefix("").withAfter(key);
+        return after("", key);
+    }
+
+    static ListOptions after(String prefix, String key) {
+        return key.isEmpty()
+                ? ListOptions.prefix(prefix)
+                : ListOptions.prefix(prefix).withAfter(key);
     }
 
     /**
@@ -48,7 +54,7 @@ record ListingComparison(Bucket source, Site site, boolean deletes) {
 
         for (FileInfo file : files.files()) {
             String key = SiteKeys.ofCopy(file.key());
-            if (!Objects.equals(sizes.remove(key), file.sizeBytes()) && isInStep.test(key)) {
+            if ((!Objects.equals(sizes.remove(key), file.sizeBytes()) || namesAllFiles) && isInStep.test(key)) {
                 differing.accept(file.key());
             }
         }

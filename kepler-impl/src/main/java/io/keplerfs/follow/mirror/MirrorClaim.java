@@ -24,7 +24,7 @@ import java.util.Optional;
  *
  * <pre>
  * {"format":1,"bucket":"photos","createdAt":1767225600000,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,
- *  "complete":true,"firstCompleteAt":1767225660000,"failedKeys":false,
+ *  "complete":true,"firstCompleteAt":1767225660000,"failedKeys":false,"indexSince":1767225660000,
  *  "settings":{"versioning":"on","holds":false,"notes":{}}}
  * </pre>
  *
@@ -46,12 +46,13 @@ record MirrorClaim(
      *
      * @param isComplete whether a pass over all files has ended
      * @param firstCompleteMillis the date at which the first pass to this site ended, 0 if none has
+     * @param indexSinceMillis the date from which on the site should have an index, 0 if it need not have one
      */
-    record Coverage(boolean isComplete, long firstCompleteMillis, boolean hasFailedKeys) {
-        static final Coverage NONE = new Coverage(false, 0, false);
+    record Coverage(boolean isComplete, long firstCompleteMillis, boolean hasFailedKeys, long indexSinceMillis) {
+        static final Coverage NONE = new Coverage(false, 0, false, 0);
 
         Coverage incomplete() {
-            return new Coverage(false, firstCompleteMillis, hasFailedKeys);
+            return new Coverage(false, firstCompleteMillis, hasFailedKeys, indexSinceMillis);
         }
     }
 
@@ -121,7 +122,10 @@ record MirrorClaim(
                             new Coverage(
                                     json.get("complete").getAsBoolean(),
                                     json.get("firstCompleteAt").getAsLong(),
-                                    json.get("failedKeys").getAsBoolean())));
+                                    json.get("failedKeys").getAsBoolean(),
+                                    json.has("indexSince")
+                                            ? json.get("indexSince").getAsLong()
+                                            : 0)));
         } catch (RuntimeException anyOtherFile) {
             return Optional.empty();
         }
@@ -139,6 +143,9 @@ record MirrorClaim(
         json.addProperty("complete", coverage.isComplete());
         json.addProperty("firstCompleteAt", coverage.firstCompleteMillis());
         json.addProperty("failedKeys", coverage.hasFailedKeys());
+        if (coverage.indexSinceMillis() > 0) {
+            json.addProperty("indexSince", coverage.indexSinceMillis());
+        }
         json.add("settings", NotesJson.of(settings));
         return json.toString();
     }

@@ -9,14 +9,18 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Keeps a site equal to a bucket. The {@link ClaimGuard} decides whether it may write, and {@link KeyCopy} writes. */
+/** Keeps a site equal to a bucket. The {@link ClaimGuard} decides whether it may write, {@link KeyCopy} writes, and {@link IndexUpkeep} records it. */
 public final class MirrorDelivery implements Delivery {
     /** Also a quiet mirror notices a target that is down, was adopted by another bucket, or has stopped keeping versions. */
     private static final Duration CHECK_EVERY = Duration.ofMinutes(1);
@@ -26,8 +30,17 @@ public final class MirrorDelivery implements Delivery {
     private final TargetLink link;
     private final MirrorOptions options;
     private final ClaimGuard guard;
-    private final KeyCopy copy;
+    private final IndexUpkeep.Means means;
+    private final BooleanSupplier keepsIndex;
+    private @Nullable Memory memory;
+
+    /** Follows {@link #keepsIndex} between two pages. */
+    private boolean hasIndex;
+
     private long checkedNanos;
+
+    /** What the next delivery takes over after a failure. */
+    private record Memory(KnownNames names, IndexUpkeep index) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -42,15 +55,28 @@ public final class MirrorDelivery implements Delivery {
         this.link = link;
         this.options = options;
         this.guard = new ClaimGuard(cluster, source, site, link, node);
-        this.copy = new KeyCopy(this.source, site, guard, link, options.deletes());
+        this.means = new IndexUpkeep.Means(new SiteIndexObjects(site), guard, !options.deletes());
+        this.keepsIndex = node.keepsIndex();
     }
 
     @Override
     public void begin(Position position) throws IOException {
-
+        memory = position.kept(Memory.class, () -> new Memory(new KnownNames(), new IndexUpkeep(position, link)));
         requireHistory();
         guard.begin(position);
         checkedNanos = link.clock().nanoTime();
+        hasIndex = keepsIndex.getAsBoolean();
+        if (hasIndex) {
+            index().begin(means);
+        }
+    }
+
+    private KnownNames names() {
+        return Objects.requireNonNull(memory).names;
+    }
+
+    private IndexUpkeep index() {
+        return Objects.requireNonNull(memory).index;
     }
 
     private void requireHistory() throws IOException {
@@ -66,28 +92,67 @@ public final class MirrorDelivery implements Delivery {
         }
     }
 
+    /** A lone file would cost three requests with the claim and the index. */
     @Override
-    public void beforeChanges() throws IOException {
-        guard.advance();
+    public void beforeChanges(int count) throws IOException {
+        if (hasIndex && count == 1) {
+            guard.advanceUnchecked();
+        } else {
+            guard.advance();
+        }
+        if (hasIndex) {
+            index().beforeChanges(means);
+        }
+        names().learn(site);
     }
 
     @Override
     public void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {
-        guard.tell(hasPassedAllFiles, hasFailedKeys);
+        hasIndex = keepsIndex.getAsBoolean();
+        if (hasIndex) {
+            index().afterChanges(means, hasPassedAllFiles);
+        } else {
+            index().skip();
+        }
+        guard.tell(hasPassedAllFiles, hasFailedKeys, index().isWhole());
+    }
+
+    @Override
+    public String problem() {
+        return index().problem();
     }
 
     @Override
     public long deliver(Change change) throws IOException {
+        String key = change.key();
         try {
-            return copy.run(change.key());
+            KeyCopy.Result result = new KeyCopy(source, site, names(), guard, link, options.deletes()).run(key);
+            if (result.origin().isPresent()) {
+                Origin copy = result.origin().get();
+                record(new IndexLine(key, copy.identity(), copy.mark().step()));
+            } else if (options.deletes()) {
+                record(IndexLine.deleted(key));
+            }
+            return result.sentBytes();
         } catch (InvalidRequestException | CorruptFileException onlyThisFile) {
+            record(IndexLine.refused(key, guard.mark().step()));
             throw new KeyRefusedException(String.valueOf(onlyThisFile.getMessage()), onlyThisFile);
+        } catch (KeyRefusedException | RuntimeException refused) {
+            record(IndexLine.refused(key, guard.mark().step()));
+            throw refused;
+        }
+    }
+
+    private void record(IndexLine line) {
+        if (hasIndex) {
+            index().add(line);
         }
     }
 
     @Override
     public Optional<String> compare(String position, Consumer<String> differing) throws IOException {
-        return new ListingComparison(source, site, options.deletes()).step(position, differing);
+        return new ListingComparison(source, site, options.deletes(), hasIndex && index().needsAllKeys())
+                .step(position, differing);
     }
 
     /** Unless the cursor is only too old, the cluster has lost a part of its past. The backup may be all that is left of it. */

@@ -16,6 +16,7 @@ import io.keplerfs.base.wire.ReservedNotes;
 import io.keplerfs.base.wire.StrictJson;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -49,6 +50,12 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
         runs = List.copyOf(runs);
     }
 
+    /** For a site that another bucket or cluster has written to. No mirror takes a step in each millisecond. */
+    static MirrorRuns adopting(long salt, Instant now) {
+        return new MirrorRuns(
+                salt, "", 0, List.of(new MirrorMark(HexFormat.of().toHexDigits(salt), now.toEpochMilli())));
+    }
+
     MirrorMark last() {
         return runs.get(runs.size() - 1);
     }
@@ -64,17 +71,14 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
     }
 
     /**
-     * Takes the next step.
+     * Takes the next step, which is above those of all runs. So an index can tell a later copy from an earlier one.
      *
      * @param start a random number for this start of this node
      * @param claimed the run that the claim names, which is never forgotten
      */
     MirrorRuns advance(long start, String claimed) {
         String id = HexFormat.of().toHexDigits(start ^ salt);
-        long step = runs.stream()
-                .filter(run -> run.run().equals(id))
-                .mapToLong(MirrorMark::step)
-                .sum();
+        long step = runs.stream().mapToLong(MirrorMark::step).max().orElse(0);
         List<MirrorMark> next = new ArrayList<>(runs);
         next.removeIf(run -> run.run().equals(id));
         next.add(new MirrorMark(id, step + 1));

@@ -50,9 +50,19 @@ final class MirrorVerification {
     }
 
     MirrorCopy.Report run() throws IOException {
+        try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
+            compareAll(proof);
+            return walk.report(proof.completeAt());
+        }
+    }
+
+    private void compareAll(BackupProof proof) throws IOException {
         // A wrong bucket or key fails here, and not with each file.
         walk.insist(() -> site.list(Optional.empty()));
-        if (walk.insist(() -> SiteCopy.claimAt(site)).isEmpty()) {
+        Optional<MirrorClaim> claim = walk.insist(() -> SiteCopy.claimAt(site));
+        // The files themselves show whether the pass has ended, and which keys have failed.
+        proof.loadIndex(claim.map(MirrorClaim::coverage)).ifPresent(proof::recordGap);
+        if (claim.isEmpty()) {
             walk.record(new MirrorCopy.Finding(
                     SiteKeys.CLAIM, MirrorCopy.Outcome.MISSING, 0, "the target has no claim for " + bucket.name()));
         }
@@ -68,7 +78,6 @@ final class MirrorVerification {
         if (deletes) {
             walk.eachCopy(site, (key, copy) -> () -> source.exists(key) ? Optional.empty() : settle(key));
         }
-        return walk.report();
     }
 
     private Optional<MirrorCopy.Finding> settle(String key) throws IOException {

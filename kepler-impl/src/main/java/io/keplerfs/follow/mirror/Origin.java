@@ -27,6 +27,11 @@ public record Origin(String fingerprint, String sha256, Instant writtenAt, Mirro
                 + mark.step();
     }
 
+    /** Tells bytes and description, which a restore keeps. An index names a copy by it. */
+    String identity() {
+        return sha256.substring(0, 16) + fingerprint.substring(16);
+    }
+
     /** Empty if this is no text of an origin. The file then counts as one that no mirror has written. */
     public static Optional<Origin> parse(String text) {
         Matcher fields = TEXT.matcher(text);

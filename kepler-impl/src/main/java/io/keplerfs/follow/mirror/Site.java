@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * The bucket at a target that holds the copies of a mirror. Calls block. Thread-safe. The type of a failure says what the caller does
@@ -61,6 +62,14 @@ public interface Site extends AutoCloseable {
     /** As {@link #list}, but with all versions and delete markers. The newest of each key comes first. */
     Page listVersions(Optional<String> next) throws IOException;
 
+    /** As {@link #list} or {@link #listVersions}, but only the mirror's own objects whose keys begin with this. */
+    Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws IOException;
+
+    /** As {@link #list}, and with each other name that the put of a new file has to mind. */
+    default Page listNames(Optional<String> next) throws IOException {
+        return list(next);
+    }
+
     /** Finds the rest of what {@link #put} has stored. Every stream of the result has the bytes of this entry, or fails. */
     Content open(Entry entry) throws IOException;
 
@@ -71,6 +80,19 @@ public interface Site extends AutoCloseable {
      * @param seen the {@link Entry#etag} that the current file must have. Empty if there must be none
      */
     void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException;
+
+    /**
+     * As {@link #put} of a file that the site does not have.
+     *
+     * @param isApart whether it is certain that no name of {@link #listNames}, and no file that was put since, is a folder of this key
+     *     or has it as its folder
+     */
+    default void putNew(String key, Origin origin, Content content, BooleanSupplier isApart) throws IOException {
+        put(key, origin, content, Optional.empty());
+    }
+
+    /** Writes one of the mirror's own objects with one request, whatever is in its place. */
+    void overwrite(String key, byte[] content) throws IOException;
 
     /** Deletes a file if it still has this {@link Entry#etag}, as far as the site has conditions. It never removes a kept version. */
     void delete(String key, String seen) throws IOException;

@@ -50,7 +50,9 @@ public final class SiteCopy implements MirrorCopy {
     @Override
     public Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
         try (FileWalk walk = new FileWalk(link, listener)) {
-            return new MirrorRestore(cluster, bucket, site, walk, options).run();
+            return new MirrorRestore(
+                            cluster, bucket, site, walk, options, link.clock().wall())
+                    .run();
         }
     }
 
@@ -125,7 +127,8 @@ public final class SiteCopy implements MirrorCopy {
         Optional<Site.Entry> before = site.stat(SiteKeys.CLAIM, Optional.empty());
         MirrorClaim.Coverage coverage = claimAt(site).map(MirrorClaim::coverage).orElse(MirrorClaim.Coverage.NONE);
         long forcedEpoch = ClusterAdmin.of(cluster).views().status().forcedEpoch();
-        MirrorRuns runs = new MirrorRuns(link.random().nextLong(), "", 0, List.of()).advance(0, "");
+        MirrorRuns runs =
+                MirrorRuns.adopting(link.random().nextLong(), link.clock().wall());
         MirrorRuns.Stored.in(cluster, bucket, link.target().name()).change(forgotten -> runs);
         MirrorClaim.of(source, runs.last(), 1, forcedEpoch, force ? coverage.incomplete() : coverage)
                 .write(site, before, link.clock().wall());
@@ -135,7 +138,7 @@ public final class SiteCopy implements MirrorCopy {
         Report report;
         try (FileWalk walk = new FileWalk(link, listener)) {
             walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy));
-            report = walk.report();
+            report = walk.report(Optional.empty());
         }
         if (!report.isClean()) {
             throw new PreconditionFailedException("the target has " + report.count(Outcome.EXTRA) + " files that "
@@ -156,7 +159,7 @@ public final class SiteCopy implements MirrorCopy {
         } else if (file.isEmpty()) {
             return Optional.of(new Finding(key, Outcome.EXTRA, 0, "only the target has it"));
         }
-        return CopyCheck.isOlder(file.get().info(), copy.get(), listed)
+        return CopyCheck.isOlder(file.get().info(), copy.get(), listed.arrivedAt())
                         && !CopyCheck.isSame(site, copy.get(), file.get())
                 ? Optional.of(new Finding(key, Outcome.DIFFERENT, 0, "the target has a newer version"))
                 : Optional.empty();

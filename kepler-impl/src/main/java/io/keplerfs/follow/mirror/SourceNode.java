@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -7,5 +8,6 @@ import java.util.function.LongSupplier;
  *
  * @param start a random number for this start of the node
  * @param forcedEpoch tells the last view that an operator has forced, 0 for none. It does not block
+ * @param keepsIndex whether the format level of the cluster has the index of a backup. It does not block
  */
-public record SourceNode(long start, LongSupplier forcedEpoch) {}
+public record SourceNode(long start, LongSupplier forcedEpoch, BooleanSupplier keepsIndex) {}

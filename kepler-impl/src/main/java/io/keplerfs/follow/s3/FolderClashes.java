@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Keeps an object {@code a} and an object {@code a/b} from both having their plain names. MinIO takes both, and then leaves {@code a/b}
@@ -38,10 +39,16 @@ final class FolderClashes {
         this.clock = clock;
     }
 
-    /** Returns whether a new object may have this name. In any case the caller owes {@link #end} after its upload. */
-    boolean begin(String key) throws IOException {
+    /**
+     * Returns whether a new object may have this name. In any case the caller owes {@link #end} after its upload.
+     *
+     * @param isApart knows the uploads that have ended, and saves the requests if it says yes
+     */
+    boolean begin(String key, BooleanSupplier isApart) throws IOException {
         if (!reserve(key)) {
             return false;
+        } else if (isApart.getAsBoolean()) {
+            return true;
         }
         for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
             if (!isFolder(key.substring(0, slash))) {

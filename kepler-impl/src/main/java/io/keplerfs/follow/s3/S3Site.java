@@ -10,6 +10,7 @@ import io.keplerfs.text.Excerpt;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * A bucket at any server with the API of S3. A file is a plain object under its own key, unless servers mishandle that key. Then it has
@@ -101,6 +102,16 @@ public final class S3Site implements Site {
     }
 
     @Override
+    public Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws IOException {
+        return ofBucket(() -> listing.below(prefix, ofVersions, next));
+    }
+
+    @Override
+    public Page listNames(Optional<String> next) throws IOException {
+        return ofBucket(() -> listing.names(next));
+    }
+
+    @Override
     public Optional<Entry> stat(String key, Optional<String> version) throws IOException {
         ofBucket(listing::hasVersions);
         return ofFile(key, () -> {
@@ -139,20 +150,37 @@ public final class S3Site implements Site {
 
     @Override
     public void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException {
+        if (seen.isPresent()) {
+            change(key, () -> uploads.put(name(key, seen.get()), origin, content, seen.map(S3Site::bare)));
+        } else {
+            putNew(key, origin, content, () -> false);
+        }
+    }
+
+    @Override
+    public void putNew(String key, Origin origin, Content content, BooleanSupplier isApart) throws IOException {
         change(key, () -> {
-            if (seen.isPresent()) {
-                uploads.put(name(key, seen.get()), origin, content, seen.map(S3Site::bare));
-            } else if (isAws || names.needsEscape(key)) {
+            if (isAws || names.needsEscape(key)) {
                 // AWS has no folders, and takes money for each listing.
-                uploads.put(names.needsEscape(key) ? announced(key) : key, origin, content, seen);
+                uploads.put(names.needsEscape(key) ? announced(key) : key, origin, content, Optional.empty());
             } else {
                 try {
-                    uploads.put(clashes.begin(key) ? key : announced(key), origin, content, seen);
+                    uploads.put(clashes.begin(key, isApart) ? key : announced(key), origin, content, Optional.empty());
                 } finally {
                     clashes.end(key);
                 }
             }
         });
+    }
+
+    @Override
+    public void overwrite(String key, byte[] content) throws IOException {
+        change(
+                key,
+                () -> sender.headers(SiteRequest.of("PUT", key)
+                        .withHeaders(sender.storageHeaders(false))
+                        .withHeader("content-type", "application/octet-stream")
+                        .withBody(content)));
     }
 
     @Override

@@ -155,6 +155,23 @@ final class SiteListing {
         return withKeys(read(next.isPresent() ? requestAt(next.get()) : first(true), false));
     }
 
+    Page below(String prefix, boolean ofVersions, Optional<String> next) throws IOException {
+        return read(
+                next.isPresent()
+                        ? requestAt(next.get())
+                        : first(ofVersions || listsVersions()).withParameter("prefix", prefix),
+                !ofVersions);
+    }
+
+    /** Lists the names that {@link #hasAny} would find. */
+    Page names(Optional<String> next) throws IOException {
+        ServerPage page =
+                ofCurrent(next.isPresent() ? requestAt(next.get()) : first(listsVersions()), this::withoutGaps);
+        return withKeys(new Page(
+                page.lines().stream().map(ServerPage.Line::object).toList(),
+                page.next().map(SiteRequest::query)));
+    }
+
     /** Lists in the order of the keys, as far as the server sorts: it merges plain and escaped names up to where one list ends. */
     Page after(String key) throws IOException {
         Page plain = filled("", key);

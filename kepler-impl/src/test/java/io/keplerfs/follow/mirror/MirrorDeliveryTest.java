@@ -123,7 +123,7 @@ class MirrorDeliveryTest {
         MirrorDelivery successor = two.mirror();
         put(two.source, "a", "old");
         Site slow = two.siteWith((method, arguments) -> {
-            if (method.equals("put") && arguments[0].equals("a") && two.source.delete("a")) {
+            if (method.equals("putNew") && arguments[0].equals("a") && two.source.delete("a")) {
                 deliver(successor, "a");
             }
         });
@@ -163,7 +163,7 @@ class MirrorDeliveryTest {
         assertThat(two.timesForgotten).isEqualTo(1);
 
         two.copies.delete(".kepler/claim");
-        assertThatThrownBy(mirror::beforeChanges).isInstanceOf(TargetDownException.class);
+        assertThatThrownBy(() -> mirror.beforeChanges(2)).isInstanceOf(TargetDownException.class);
         two.begin(1);
         assertThat(two.timesForgotten).isEqualTo(2);
     }
@@ -190,7 +190,7 @@ class MirrorDeliveryTest {
         VersionId newest = two.copies.find(".kepler/claim").orElseThrow().version();
         two.copies.versions().delete(".kepler/claim", newest, DeleteOptions.defaults());
 
-        assertThatThrownBy(mirror::beforeChanges).hasMessageContaining("the target was put back");
+        assertThatThrownBy(() -> mirror.beforeChanges(2)).hasMessageContaining("the target was put back");
         deliver(two.begin(2), "a");
         two.begin(2);
         assertThat(two.timesForgotten).isEqualTo(2);
@@ -207,8 +207,8 @@ class MirrorDeliveryTest {
                 MirrorOptions.defaults(),
                 two.site,
                 two.link(),
-                new SourceNode(1, () -> 0));
-        mirror.begin(() -> {});
+                new SourceNode(1, () -> 0, () -> false));
+        mirror.begin(new ManualPosition());
 
         assertThatThrownBy(() -> deliver(mirror, "a"))
                 .isInstanceOf(KeyRefusedException.class)
@@ -278,7 +278,7 @@ class MirrorDeliveryTest {
     void onlyACursorThatHasExpiredByItsAgeLetsTheMirrorGoOn() throws IOException {
         MirrorDelivery mirror = two.mirror("a");
         mirror.cursorExpired(Duration.ofDays(8), ChangeCursor.TOO_OLD);
-        mirror.beforeChanges();
+        mirror.beforeChanges(2);
 
         assertThatThrownBy(() ->
                         mirror.cursorExpired(Duration.ofDays(8), "a view was forced. Begin again without a cursor"))
@@ -340,7 +340,7 @@ class MirrorDeliveryTest {
                         MirrorOptions.defaults(),
                         paged,
                         two.link(),
-                        new SourceNode(1, () -> 0))))
+                        new SourceNode(1, () -> 0, () -> false))))
                 .containsExactlyInAnyOrder(".kepler/a", ".kepler/x", ".kepler/z", "b", "z", "\uD83D\uDE00");
     }
 

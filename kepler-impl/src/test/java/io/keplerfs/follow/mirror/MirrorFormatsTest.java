@@ -28,7 +28,7 @@ class MirrorFormatsTest {
                 MARK,
                 3,
                 9,
-                new MirrorClaim.Coverage(true, 1767225660000L, false));
+                new MirrorClaim.Coverage(true, 1767225660000L, false, 0));
 
         assertThat(MirrorClaim.parse(sample)).contains(claim);
         assertThat(claim.toJson()).isEqualTo(sample);

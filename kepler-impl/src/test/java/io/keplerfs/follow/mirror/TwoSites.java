@@ -48,6 +48,9 @@ final class TwoSites {
     int timesForgotten;
     long forcedEpoch;
 
+    /** Without it, the mirror writes what format level 2 has. */
+    boolean keepsIndex;
+
     TwoSites(KeplerCluster cluster) throws KeplerException {
         this.cluster = cluster;
         SystemBucket.create(cluster);
@@ -93,14 +96,22 @@ final class TwoSites {
 
     /** @param start stands for one start of a node */
     MirrorDelivery begin(Bucket bucket, MirrorOptions options, Site to, long start) throws IOException {
+        ManualPosition position = new ManualPosition();
+        MirrorDelivery mirror = begin(bucket, options, to, start, position);
+        timesForgotten += position.timesForgotten;
+        return mirror;
+    }
+
+    MirrorDelivery begin(Bucket bucket, MirrorOptions options, Site to, long start, ManualPosition position)
+            throws IOException {
         MirrorDelivery mirror = new MirrorDelivery(
                 cluster,
                 cluster.bucketInfo(bucket.name()),
                 options,
                 to,
                 link(),
-                new SourceNode(start, () -> forcedEpoch));
-        mirror.begin(() -> timesForgotten++);
+                new SourceNode(start, () -> forcedEpoch, () -> keepsIndex));
+        mirror.begin(position);
         return mirror;
     }
 
@@ -110,7 +121,7 @@ final class TwoSites {
 
     /** Delivers one page, and returns the bytes that were sent. */
     static long deliver(MirrorDelivery mirror, String... keys) throws IOException {
-        mirror.beforeChanges();
+        mirror.beforeChanges(keys.length);
         long bytes = 0;
         for (String key : keys) {
             bytes += mirror.deliver(new Change(key, VersionId.NONE, false, ""));

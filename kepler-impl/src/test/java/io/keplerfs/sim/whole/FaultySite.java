@@ -59,6 +59,19 @@ record FaultySite(Site site, boolean hasConditions, Faults faults) implements Si
     }
 
     @Override
+    public Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws IOException {
+        return call(() -> site.listBelow(prefix, ofVersions, next));
+    }
+
+    @Override
+    public void overwrite(String key, byte[] content) throws IOException {
+        call(() -> {
+            site.overwrite(key, content);
+            return true;
+        });
+    }
+
+    @Override
     public Content open(Entry entry) throws IOException {
         return call(() -> site.open(entry));
     }

@@ -15,10 +15,12 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.wire.FollowRule;
 import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.mirror.IndexCheck;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.MirrorDelivery;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SourceNode;
+import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.NodeId;
@@ -119,6 +121,7 @@ final class MirrorSimulation implements FaultySite.Faults {
             expect("no event", this::versionsWithoutEvent);
             skipAWeek();
             expect("after a comparison", () -> differences(List.of()));
+            expect("the index", this::faultsOfIndex);
             if (violations.isEmpty()) {
                 healSingleNodes();
             }
@@ -142,7 +145,7 @@ final class MirrorSimulation implements FaultySite.Faults {
         outside.schedule(Duration.ofMillis(500), this::startFollowers);
         for (WholeNode node : source) {
             if (node.isServing() && !Objects.equals(followingLives.put(node.id(), node.lives()), node.lives())) {
-                SourceNode start = new SourceNode(random.nextLong(), () -> 0);
+                SourceNode start = new SourceNode(random.nextLong(), () -> 0, () -> true);
                 followers.start(node, OFFSITE, (cluster, bucket, rule, link) -> {
                     Site site = new FaultySite(new KeplerSite(connect(target), BUCKET), hasConditions, this);
                     return new Watched(new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), site, link, start));
@@ -384,6 +387,10 @@ final class MirrorSimulation implements FaultySite.Faults {
                 .toList();
     }
 
+    private List<String> faultsOfIndex() {
+        return insist(target, cluster -> IndexCheck.faultsAt(new KeplerSite(cluster, BUCKET)));
+    }
+
     private static String copyKey(String key) {
         return key.replace(".kepler/", ".kepler/files/");
     }
@@ -397,6 +404,9 @@ final class MirrorSimulation implements FaultySite.Faults {
     private static Map<String, String> describe(Site site) throws IOException {
         Map<String, String> files = new TreeMap<>();
         for (Site.Listed listed : site.listAfter("").files()) {
+            if (listed.key().startsWith(IndexFormat.PREFIX)) {
+                continue;
+            }
             Optional<Site.Entry> entry = site.stat(listed.key(), Optional.empty());
             if (entry.isPresent()) {
                 Site.Content file = site.open(entry.get());
@@ -489,8 +499,8 @@ final class MirrorSimulation implements FaultySite.Faults {
         }
 
         @Override
-        public void beforeChanges() throws IOException {
-            watch(mirror::beforeChanges);
+        public void beforeChanges(int count) throws IOException {
+            watch(() -> mirror.beforeChanges(count));
         }
 
         @Override

@@ -1,0 +1,185 @@
+package io.keplerfs.follow.mirror;
+
+import com.google.common.io.Closer;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.index.Coverage;
+import io.keplerfs.follow.mirror.index.IndexException;
+import io.keplerfs.follow.mirror.index.IndexFormat;
+import io.keplerfs.follow.mirror.index.IndexLine;
+import io.keplerfs.follow.mirror.index.IndexSearch;
+import io.keplerfs.follow.mirror.index.IndexTable;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells by the claim and the index of a site which files it should have, and as of when. It records what speaks against the whole
+ * backup under the key of the claim. Thread-safe.
+ */
+final class BackupProof implements AutoCloseable {
+    /** A mirror that runs writes its index a moment after it has deleted a copy. */
+    private static final Duration INDEX_DELAY = Duration.ofSeconds(2);
+
+    private final IndexSearch search;
+    private final FileWalk walk;
+    private final Optional<Instant> time;
+    private Optional<IndexTable> index = Optional.empty();
+
+    /** The index that came next. Null until it is needed. */
+    private @Nullable List<IndexTable> later;
+
+    /** @param time of the state to prove, or empty for the current one */
+    BackupProof(Site site, FileWalk walk, Optional<Instant> time) {
+        this.search = new IndexSearch(new SiteIndexObjects(site));
+        this.walk = walk;
+        this.time = time;
+    }
+
+    /** Reads the index, and records the first reason why the site may lack files. */
+    void load(Optional<MirrorClaim.Coverage> claimed) throws IOException {
+        Optional<String> ofIndex = loadIndex(claimed);
+        claimed.flatMap(this::gapIn).or(() -> ofIndex).ifPresent(this::recordGap);
+    }
+
+    /** Returns what is wrong with the index. The claim was read before, so an index that it promises has been written. */
+    Optional<String> loadIndex(Optional<MirrorClaim.Coverage> claimed) throws IOException {
+        try {
+            index = walk.insist(() -> time.isPresent() ? search.at(time.get()) : search.current());
+            if (index.isEmpty() && claimed.filter(this::promisesIndex).isPresent()) {
+                return Optional.of(
+                        time.isPresent()
+                                ? "the backup of that time is beyond retention: files may be missing, because the target has no index of that time left"
+                                : "the backup is unproven: files may be missing, because the target lacks its index in "
+                                        + IndexFormat.PREFIX);
+            }
+        } catch (IndexException failure) {
+            return Optional.of("the backup is unproven: files may be missing, because its index cannot be read: "
+                    + failure.getMessage());
+        }
+        return Optional.empty();
+    }
+
+    private boolean promisesIndex(MirrorClaim.Coverage claimed) {
+        return claimed.indexSinceMillis() > 0
+                && time.filter(then -> then.toEpochMilli() < claimed.indexSinceMillis())
+                        .isEmpty();
+    }
+
+    /** Says why the site may lack files that the original had. */
+    private Optional<String> gapIn(MirrorClaim.Coverage coverage) {
+        Instant first = Instant.ofEpochMilli(coverage.firstCompleteMillis());
+        if (time.isPresent() && coverage.firstCompleteMillis() > 0) {
+            if (time.get().isBefore(first)) {
+                return Optional.of(
+                        "the backup was not whole then: files may be missing, because the target did not have all of them before "
+                                + first);
+            }
+        } else if (!coverage.isComplete()) {
+            return Optional.of(
+                    "the backup is not whole: files may be missing, because the mirror has not ended its pass over all of them");
+        }
+        return coverage.hasFailedKeys()
+                ? Optional.of(
+                        "the backup is not whole: files may be missing or old, because the mirror has failed keys")
+                : Optional.empty();
+    }
+
+    void recordGap(String detail) {
+        walk.record(new MirrorCopy.Finding(SiteKeys.CLAIM, MirrorCopy.Outcome.MISSING, 0, detail));
+    }
+
+    /** Empty without an index. */
+    Optional<Instant> completeAt() {
+        return index.map(table -> Instant.ofEpochMilli(table.coverage().completeMillis()));
+    }
+
+    void requireCompleteSince(Instant earliest) {
+        if (completeAt().isEmpty()) {
+            recordGap("the backup may be too old: without an index, it does not tell its age");
+        } else if (completeAt().get().isBefore(earliest)) {
+            recordGap("the backup is too old: it has the changes up to "
+                    + completeAt().get());
+        }
+    }
+
+    boolean hasIndex() {
+        return index.isPresent();
+    }
+
+    /** Whether the bucket had this file, as far as an index tells. */
+    boolean expects(String key) throws IOException {
+        return index.isPresent() && index.get().find(key).isPresent();
+    }
+
+    /** Takes a key out of {@link #eachUnseen}. */
+    void see(String key) throws IOException {
+        if (index.isPresent()) {
+            index.get().tick(key);
+        }
+    }
+
+    /** What speaks against a copy that a mirror has written. Empty if it is the one that the index names, or a later one. */
+    Optional<MirrorCopy.Finding> doubt(String key, Origin copy) throws IOException {
+        if (index.isEmpty()) {
+            return Optional.empty();
+        }
+        Coverage coverage = index.get().coverage();
+        Optional<IndexLine> line = index.get().find(key);
+        if (line.isEmpty()) {
+            return coverage.keepsDeleted() || copy.mark().step() > coverage.step()
+                    ? Optional.empty()
+                    : finding(key, MirrorCopy.Outcome.EXTRA, "the target has a copy of a file that was deleted");
+        } else if (line.get().identity().equals(copy.identity())
+                || copy.mark().step() > Math.max(line.get().step(), coverage.step())) {
+            return Optional.empty();
+        }
+        return finding(
+                key,
+                MirrorCopy.Outcome.DIFFERENT,
+                line.get().isRefused()
+                        ? "the target has refused the last version, and has only an older one"
+                        : "the target has lost the last version that it was sent, and has only an older one");
+    }
+
+    /** Tells each file of the index that {@link #see} was not called for. */
+    void eachUnseen(IndexTable.Listener listener) throws IOException {
+        if (index.isPresent()) {
+            index.get().eachUnticked(listener);
+        }
+    }
+
+    /** Whether the mirror itself has deleted the copy of a file after it had written the index. */
+    synchronized boolean wasDeletedMeanwhile(String key) throws IOException {
+        if (later == null) {
+            try {
+                if (time.isEmpty()) {
+                    walk.pause(INDEX_DELAY);
+                }
+                later = (time.isPresent() ? search.firstAfter(time.get()) : search.current())
+                        .stream().toList();
+            } catch (IndexException unknown) {
+                later = List.of();
+            }
+        }
+        return !later.isEmpty()
+                && !later.get(0).coverage().keepsDeleted()
+                && later.get(0).find(key).isEmpty();
+    }
+
+    private static Optional<MirrorCopy.Finding> finding(String key, MirrorCopy.Outcome outcome, String detail) {
+        return Optional.of(new MirrorCopy.Finding(key, outcome, 0, detail));
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        try (Closer tables = Closer.create()) {
+            index.ifPresent(table -> tables.register(table));
+            if (later != null) {
+                later.forEach(tables::register);
+            }
+        }
+    }
+}

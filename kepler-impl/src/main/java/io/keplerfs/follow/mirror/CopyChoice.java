@@ -1,0 +1,106 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.index.IndexLine;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Chooses the copies for a restore, and names the files for which the site has none. */
+record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files) {
+    void restoreCurrent() throws IOException {
+        walk.eachCopy(site, this::job);
+        walk.await();
+        // A listing may pass over an object that is there.
+        proof.eachUnseen(line -> walk.submit(line.key(), () -> {
+            Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
+            if (copy.isPresent()) {
+                return Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH));
+            }
+            return proof.wasDeletedMeanwhile(line.key())
+                    ? Optional.empty()
+                    : missing(line, "the mirror has sent it, and the target no longer has it");
+        }));
+    }
+
+    /** Takes of each key the newest version that had arrived by then. */
+    void restoreAt(Instant time) throws IOException {
+        Site.Listed last = null;
+        boolean isChosen = false;
+        Optional<String> next = Optional.empty();
+        do {
+            Optional<String> from = next;
+            Site.Page page = walk.insist(() -> site.listVersions(from));
+            for (Site.Listed version : page.files()) {
+                if (last != null && !version.key().equals(last.key())) {
+                    reportUnlessChosen(last, isChosen);
+                    isChosen = false;
+                }
+                last = version;
+                if (!isChosen && !version.arrivedAt().isAfter(time)) {
+                    isChosen = true;
+                    walk.submit(version, version.marker() ? this::checkOfDelete : this::job);
+                }
+            }
+            next = page.next();
+        } while (next.isPresent());
+        if (last != null) {
+            reportUnlessChosen(last, isChosen);
+        }
+        walk.await();
+        proof.eachUnseen(line -> missing(line, "beyond retention: the target has no version of that time left")
+                .ifPresent(walk::record));
+    }
+
+    /** @param oldest of the versions of its key */
+    private void reportUnlessChosen(Site.Listed oldest, boolean isChosen) throws IOException {
+        Optional<String> key = SiteKeys.ofFile(oldest.key());
+        if (isChosen || key.isEmpty() || proof.expects(key.get())) {
+            return;
+        }
+        walk.record(
+                oldest.marker() && !proof.hasIndex()
+                        ? new MirrorCopy.Finding(
+                                key.get(),
+                                MirrorCopy.Outcome.MISSING,
+                                0,
+                                "beyond retention: it was deleted later, and the target has no version of it left")
+                        : new MirrorCopy.Finding(
+                                key.get(), MirrorCopy.Outcome.LATER, 0, "the target has only later versions of it"));
+    }
+
+    private FileWalk.Job checkOfDelete(String key, Site.Listed marker) {
+        return () -> {
+            proof.see(key);
+            return proof.expects(key) && !proof.wasDeletedMeanwhile(key)
+                    ? Optional.of(new MirrorCopy.Finding(
+                            key,
+                            MirrorCopy.Outcome.MISSING,
+                            0,
+                            "the bucket had it, but its copy was deleted at the target at " + marker.arrivedAt()))
+                    : Optional.empty();
+        };
+    }
+
+    private FileWalk.Job job(String key, Site.Listed listed) {
+        return () -> {
+            Optional<Site.Entry> copy = site.stat(listed.key(), listed.version());
+            if (copy.isEmpty()) {
+                return proof.expects(key)
+                        ? Optional.empty()
+                        : Optional.of(new MirrorCopy.Finding(
+                                key,
+                                MirrorCopy.Outcome.MISSING,
+                                0,
+                                "the target has listed it, and then did not have it"));
+            }
+            proof.see(key);
+            return Optional.of(files.run(key, copy.get(), listed.arrivedAt()));
+        };
+    }
+
+    private static Optional<MirrorCopy.Finding> missing(IndexLine line, String why) {
+        return Optional.of(new MirrorCopy.Finding(
+                line.key(), MirrorCopy.Outcome.MISSING, 0, line.isRefused() ? "the target has refused it" : why));
+    }
+}

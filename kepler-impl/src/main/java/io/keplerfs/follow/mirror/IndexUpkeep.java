@@ -1,0 +1,251 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.base.async.Times;
+import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.mirror.index.Coverage;
+import io.keplerfs.follow.mirror.index.IndexException;
+import io.keplerfs.follow.mirror.index.IndexLine;
+import io.keplerfs.follow.mirror.index.IndexObjects;
+import io.keplerfs.follow.mirror.index.IndexWriter;
+import io.keplerfs.follow.targets.TargetLink;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the index at a site in step with the cursor of its follower. It outlives a delivery that fails, with the lines that are not
+ * written yet. Only {@link #add} runs on several threads.
+ *
+ * <p>The note beside the cursor names the write of the index that has all changes before that cursor. If there is none, or the site
+ * has lost it, the index begins anew. A pass over all files then fills it, or else a comparison that names every key. Files go on
+ * being delivered whatever becomes of the index.
+ */
+final class IndexUpkeep {
+    private static final Duration HOURLY = Duration.ofHours(1);
+    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
+    private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
+
+    /** While the site refuses the index, more lines are given up. */
+    private static final int MOST_UNWRITTEN_LINES = 20_000;
+
+    /** Tells the next holder of the lease that lines are lost. */
+    private static final String UNWRITTEN = "unwritten";
+
+    private static final Logger log = LoggerFactory.getLogger(IndexUpkeep.class);
+
+    /** How the index comes by the files that do not change. */
+    private enum Filling {
+        PASS,
+        /** A comparison begins as soon as the site takes the index. */
+        WAITING,
+        COMPARISON,
+        DONE
+    }
+
+    /** What a delivery lends for one call. */
+    record Means(IndexObjects objects, ClaimGuard guard, boolean keepsDeleted) {}
+
+    private record Note(String id, long serial, Filling filling) {
+        private static final Pattern TEXT = Pattern.compile("(\\w+) ([0-9]{1,18}) (PASS|COMPARISON|DONE)");
+
+        static Optional<Note> parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
+                    ? Optional.of(new Note(
+                            fields.group(1), Long.parseLong(fields.group(2)), Filling.valueOf(fields.group(3))))
+                    : Optional.empty();
+        }
+
+        String toText() {
+            return id + " " + serial + " " + filling;
+        }
+    }
+
+    private final Delivery.Position position;
+    private final TargetLink link;
+    private final IndexWriter writer = new IndexWriter();
+    private Filling filling = Filling.WAITING;
+    private boolean isLoaded;
+    private boolean isStarted;
+    private String problem = "";
+    private Duration retryAfter = FIRST_RETRY;
+    private long retryAtNanos;
+    private long commitAtNanos;
+    private long auditAtNanos;
+
+    IndexUpkeep(Delivery.Position position, TargetLink link) {
+        this.position = position;
+        this.link = link;
+        this.retryAtNanos = link.clock().nanoTime();
+        this.commitAtNanos = retryAtNanos;
+        this.auditAtNanos = retryAtNanos;
+    }
+
+    /** Runs before a page is read. It fails if the site is down. */
+    void begin(Means means) throws IOException {
+        if (!isLoaded) {
+            try {
+                writer.load(means.objects);
+                isLoaded = true;
+                isStarted = false;
+            } catch (IndexException failure) {
+                if (failure.getCause() instanceof IOException cause && !SiteIndexObjects.isRefusal(cause)) {
+                    throw cause;
+                }
+                fail(failure);
+            }
+        }
+        if (!isStarted || position.note().isEmpty()) {
+            Optional<Note> kept = Note.parse(position.note())
+                    .filter(note -> note.id.equals(writer.id()) && note.serial <= writer.serial());
+            kept.ifPresentOrElse(note -> filling = note.filling, this::restart);
+            isStarted = true;
+        }
+    }
+
+    private void restart() {
+        writer.restart(HexFormat.of().toHexDigits(link.random().nextLong()));
+        filling = position.isAtStart() ? Filling.PASS : Filling.WAITING;
+        position.note(UNWRITTEN);
+        if (position.isAtStart()) {
+            // A page that is half delivered must come again.
+            position.compareAgain();
+        }
+    }
+
+    /** Runs in place of {@link #afterChanges} while the cluster keeps no index. */
+    void skip() {
+        position.note("");
+    }
+
+    /** Runs after the guard has taken the step for a page, while the stored state may still be that before the page. */
+    void beforeChanges(Means means) throws IOException {
+        if (writer.needsNumber()) {
+            position.confirm();
+            writer.useNumber(means.guard.mark().step());
+        }
+    }
+
+    void add(IndexLine line) {
+        writer.add(line);
+    }
+
+    /** Whether a comparison must name the keys that are in order too. */
+    boolean needsAllKeys() {
+        return filling == Filling.COMPARISON;
+    }
+
+    boolean isWhole() {
+        return writer.coverage().isWhole();
+    }
+
+    /** Empty if the last attempt has succeeded. */
+    String problem() {
+        return problem;
+    }
+
+    /** Runs after each page, and before its cursor is stored. */
+    void afterChanges(Means means, boolean hasPassedAllFiles) throws IOException {
+        if (!isStarted || position.note().isEmpty() || (!isLoaded && isDue(retryAtNanos))) {
+            begin(means);
+        }
+        if (writer.unwrittenLines() > 0) {
+            position.note(UNWRITTEN);
+        }
+        try {
+            if (isLoaded && isDue(retryAtNanos)) {
+                update(means, hasPassedAllFiles);
+                problem = "";
+                retryAfter = FIRST_RETRY;
+            }
+        } catch (IndexException failure) {
+            fail(failure);
+            if (failure.isLoss()) {
+                log.warn(
+                        "the index at target {} is made anew: {}", link.target().name(), failure.getMessage());
+                restart();
+            }
+        }
+        if (writer.unwrittenLines() > MOST_UNWRITTEN_LINES) {
+            restart();
+        }
+    }
+
+    private void fail(IndexException failure) {
+        problem = "files are copied, but the index that proves the backup complete is out of date: "
+                + failure.getMessage();
+        retryAtNanos = after(retryAfter);
+        retryAfter = Times.min(retryAfter.multipliedBy(2), LONGEST_RETRY);
+    }
+
+    private void update(Means means, boolean hasPassedAllFiles) throws IOException {
+        if (hasPassedAllFiles && (filling == Filling.PASS || (needsAllKeys() && !position.isComparing()))) {
+            filling = Filling.DONE;
+        }
+        if (writer.unwrittenLines() > 0
+                || writer.serial() == 0
+                || isWhole() != (filling == Filling.DONE)
+                || isDue(commitAtNanos)) {
+            commit(means);
+        }
+        writer.compact(means.objects);
+        if (writer.hasGarbage() || isDue(auditAtNanos)) {
+            sweep(means);
+            auditAtNanos = after(HOURLY);
+        }
+    }
+
+    /** A quiet mirror writes too, since the age of the index is the age of the backup. */
+    private void commit(Means means) throws IOException {
+        if (writer.needsNumber()) {
+            means.guard.advance();
+            beforeChanges(means);
+        }
+        Coverage before = writer.coverage();
+        writer.commit(
+                means.objects,
+                new Coverage(
+                        filling == Filling.DONE,
+                        position.completeMillis().orElse(0L),
+                        position.isCaughtUp() ? means.guard.lastStep().orElse(before.step()) : before.step(),
+                        means.keepsDeleted));
+        commitAtNanos = after(HOURLY);
+        if (filling == Filling.WAITING) {
+            filling = Filling.COMPARISON;
+            position.compareAgain();
+        }
+        position.note(new Note(writer.id(), writer.serial(), filling).toText());
+    }
+
+    /** A key that may not delete, or an object lock, only leaves garbage. */
+    private void sweep(Means means) throws IOException {
+        List<String> garbage = writer.audit(means.objects);
+        if (garbage.isEmpty()) {
+            return;
+        }
+        means.guard.check();
+        position.confirm();
+        try {
+            for (String name : garbage) {
+                means.objects.delete(name);
+            }
+        } catch (IndexException refused) {
+            log.debug(
+                    "target {} keeps an old object of its index", link.target().name(), refused);
+        }
+    }
+
+    private long after(Duration time) {
+        return link.clock().nanoTime() + time.toNanos();
+    }
+
+    private boolean isDue(long nanos) {
+        return link.clock().nanoTime() - nanos >= 0;
+    }
+}

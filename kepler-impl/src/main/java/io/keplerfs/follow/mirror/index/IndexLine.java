@@ -1,0 +1,42 @@
+package io.keplerfs.follow.mirror.index;
+
+import com.google.gson.JsonPrimitive;
+import io.keplerfs.base.wire.StrictJson;
+
+/**
+ * What the mirror has last done with one key. Its text is {@code identity step "key"}, with the key as a string of JSON.
+ *
+ * @param identity tells the bytes and the description of the copy from those of other versions
+ * @param step of the mirror when it wrote that copy
+ */
+public record IndexLine(String key, String identity, long step) {
+    private static final String DELETED = "-";
+    private static final String REFUSED = "?";
+
+    public static IndexLine deleted(String key) {
+        return new IndexLine(key, DELETED, 0);
+    }
+
+    /** The file exists, and its current version has not reached the target. */
+    public static IndexLine refused(String key, long step) {
+        return new IndexLine(key, REFUSED, step);
+    }
+
+    boolean isDeleted() {
+        return identity.equals(DELETED);
+    }
+
+    public boolean isRefused() {
+        return identity.equals(REFUSED);
+    }
+
+    String toText() {
+        return identity + " " + step + " " + new JsonPrimitive(key);
+    }
+
+    /** @throws RuntimeException if the text is no such line */
+    static IndexLine parse(String text) {
+        String[] fields = text.split(" ", 3);
+        return new IndexLine(StrictJson.parse(fields[2]).getAsString(), fields[0], Long.parseLong(fields[1]));
+    }
+}

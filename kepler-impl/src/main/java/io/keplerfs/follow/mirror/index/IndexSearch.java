@@ -1,0 +1,88 @@
+package io.keplerfs.follow.mirror.index;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Finds the index that a restore goes by. Each call is empty if the target has no index that is whole. */
+public record IndexSearch(IndexObjects objects) {
+    /** A mirror that runs may remove an object between the listing and the read. */
+    private static final int ATTEMPTS = 3;
+
+    /** The highest first. */
+    static List<String> headsIn(Collection<String> names) {
+        return names.stream()
+                .filter(name -> IndexFormat.headNumber(name) > 0)
+                .sorted(Comparator.reverseOrder())
+                .toList();
+    }
+
+    public Optional<IndexTable> current() throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                List<IndexObjects.Version> heads = headsIn(objects.list()).stream()
+                        .map(name -> new IndexObjects.Version(name, Optional.empty(), Instant.EPOCH))
+                        .toList();
+                return firstWhole(heads, name -> objects.get(name, Optional.empty()));
+            } catch (IndexException failure) {
+                if (attempt == ATTEMPTS) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    /** The index as the target had it at this time, by its own clock. */
+    public Optional<IndexTable> at(Instant time) throws IOException {
+        NavigableMap<String, IndexObjects.Version> heads = new TreeMap<>();
+        MergedLines.Parts parts = partsBeside(version -> {
+            if (!version.arrivedAt().isAfter(time)) {
+                heads.putIfAbsent(version.name(), version);
+            }
+        });
+        return firstWhole(heads.descendingMap().values(), parts);
+    }
+
+    /** The first index that the target got after this time. */
+    public Optional<IndexTable> firstAfter(Instant time) throws IOException {
+        NavigableMap<String, IndexObjects.Version> heads = new TreeMap<>();
+        MergedLines.Parts parts = partsBeside(version -> {
+            if (version.arrivedAt().isAfter(time)) {
+                heads.put(version.name(), version);
+            }
+        });
+        return firstWhole(heads.values(), parts);
+    }
+
+    /** Lists the versions, and tells those of heads. A part never changes, so any version of it will do. */
+    private MergedLines.Parts partsBeside(Consumer<IndexObjects.Version> heads) throws IOException {
+        Map<String, Optional<String>> parts = new HashMap<>();
+        objects.eachVersion(version -> {
+            if (IndexFormat.headNumber(version.name()) > 0) {
+                heads.accept(version);
+            } else {
+                parts.putIfAbsent(version.name(), version.id());
+            }
+        });
+        return name -> objects.get(name, parts.getOrDefault(name, Optional.empty()));
+    }
+
+    private Optional<IndexTable> firstWhole(Collection<IndexObjects.Version> heads, MergedLines.Parts parts)
+            throws IOException {
+        for (IndexObjects.Version version : heads) {
+            IndexHead head = IndexFormat.decodeHead(version.name(), objects.get(version.name(), version.id()));
+            if (head.coverage().isWhole()) {
+                return Optional.of(IndexTable.of(head, parts));
+            }
+        }
+        return Optional.empty();
+    }
+}

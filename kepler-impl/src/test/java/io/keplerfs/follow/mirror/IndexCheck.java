@@ -1,0 +1,36 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.follow.mirror.index.IndexLine;
+import io.keplerfs.follow.mirror.index.IndexSearch;
+import io.keplerfs.follow.mirror.index.IndexTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Compares the index of a site at rest with its copies, on the caller's thread. */
+public final class IndexCheck {
+    private IndexCheck() {}
+
+    public static List<String> faultsAt(Site site) throws IOException {
+        Optional<IndexTable> found = new IndexSearch(new SiteIndexObjects(site)).current();
+        if (found.isEmpty()) {
+            return List.of("there is no whole index");
+        }
+        List<String> faults = new ArrayList<>();
+        try (IndexTable index = found.get()) {
+            for (Site.Listed copy : site.list(Optional.empty()).files()) {
+                Optional<String> key = SiteKeys.ofFile(copy.key());
+                Optional<String> identity = site.stat(copy.key(), Optional.empty())
+                        .flatMap(Site.Entry::origin)
+                        .map(Origin::identity);
+                if (key.isPresent()
+                        && !index.tick(key.get()).map(IndexLine::identity).equals(identity)) {
+                    faults.add(key.get() + " is " + identity + ", and the index has " + index.find(key.get()));
+                }
+            }
+            index.eachUnticked(line -> faults.add("only the index has " + line));
+        }
+        return faults;
+    }
+}
