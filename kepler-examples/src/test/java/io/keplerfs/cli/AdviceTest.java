@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.InMemoryNetwork;
@@ -17,15 +18,25 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +94,11 @@ class AdviceTest {
 
     /** Waits for a text that names a command with this beginning, and runs that. It stands in quotes, or ends its line. */
     private void follow(String beginning, Callable<String> text) {
+        follow(terminal(), beginning, text, Map.of());
+    }
+
+    /** @param values for the placeholders in the command */
+    private void follow(Terminal terminal, String beginning, Callable<String> text, Map<String, Object> values) {
         Pattern advice = Pattern.compile(
                 "'kepler (" + beginning + "[^']*)'|: kepler (" + beginning + ".*?)(?: \\(status .*)?$",
                 Pattern.MULTILINE);
@@ -95,8 +111,9 @@ class AdviceTest {
                 .matcher(command.group(1) == null ? command.group(2) : command.group(1))
                 .results()
                 .map(word -> word.group().replaceAll("^['\"]|['\"]$", ""))
+                .map(word -> values.getOrDefault(word, word).toString())
                 .toArray(String[]::new);
-        Terminal.Result result = terminal().run(words);
+        Terminal.Result result = terminal.run(words);
         assertThat(result.exitCode())
                 .as("%s%n%s%s", found, result.out(), result.err())
                 .isZero();
@@ -196,6 +213,115 @@ class AdviceTest {
     }
 
     @Test
+    void theFilesOfASurvivorAreRestoredIntoReplacementsThatAreInService() throws Exception {
+        startWithFile(3, AS_IS);
+        nodes.close();
+        nodes.start(1, options -> options.dataDirectory(home.resolve("new-a")));
+        nodes.a().cluster().createBucket("later").put("b", CONTENT);
+        String seed = "127.0.0.1:" + nodes.a().address().gossipPort();
+        try (LocalCluster earlier = LocalCluster.onDisk(data)) {
+            earlier.start("node-a", options -> options.seeds(seed));
+            await().atMost(LocalCluster.PATIENCE).until(() -> logged().contains("stop that node"));
+        }
+
+        follow(
+                terminal(),
+                "rebuild --into",
+                this::logged,
+                Map.of("URL", nodes.a().httpUri().orElseThrow(), "DATA_DIR", data.resolve("node-a")));
+
+        assertHealthyWithFile("node-a");
+    }
+
+    /** Copies the directory of a stopped node. */
+    private Path copyOf(String label) throws IOException {
+        return copy(data.resolve(label), home.resolve("copy of " + label));
+    }
+
+    private static Path copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file).toString()), StandardCopyOption.COPY_ATTRIBUTES);
+            }
+        }
+        return to;
+    }
+
+    @Test
+    void aTwinBecomesADrill() throws Exception {
+        startWithFile(1, AS_IS);
+        int port = nodes.a().address().transferPort();
+        nodes.stop("node-a");
+        Path copy = copyOf("node-a");
+        nodes.start(1, options -> options.transferPort(port));
+        Path drill = home.resolve("drill");
+
+        try (LocalCluster beside = LocalCluster.onDisk(home)) {
+            String refusal = beside.start("node-a", options -> options.dataDirectory(copy))
+                    .health()
+                    .reason();
+            beside.stop("node-a");
+            follow(terminal(), "rebuild --drill", () -> refusal, Map.of("NEW_DIR", drill, "COPIED_DIR", copy));
+
+            KeplerNode restored = beside.start("drill", AS_IS);
+            beside.awaitHealthy();
+            assertThat(restored.cluster().bucket("photos").get("a")).isEqualTo(CONTENT);
+        }
+        assertHealthyWithFile("node-a");
+    }
+
+    @Test
+    void aMajorityThatWasPutBackIsForcedAndItsWebhookIsResumed() throws Exception {
+        Queue<String> events = new ConcurrentLinkedQueue<>();
+        HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        receiver.createContext("/", call -> {
+            events.add(new String(call.getRequestBody().readAllBytes(), UTF_8));
+            call.sendResponseHeaders(204, -1);
+            call.close();
+        });
+        receiver.start();
+        try {
+            Target hook = Target.webhook(
+                    "hook", "http://127.0.0.1:" + receiver.getAddress().getPort(), LocalCluster.SECRET);
+            // Only a node that syncs tells how far it has come.
+            UnaryOperator<KeplerOptions.Builder> hooked =
+                    options -> options.fsync(true).targets(List.of(hook));
+            startWithFile(3, hooked);
+            printed("webhook add photos hook");
+            putAndAwaitEvent("before.jpg", events);
+            putBack(List.of("node-b", "node-c"), hooked);
+
+            follow("force-view --survivors", this::logged);
+            assertHealthyWithFile("node-b");
+            follow("webhook resume", () -> printed("webhook list").replace("' with '--from now'", " --from now'"));
+
+            putAndAwaitEvent("after.jpg", events);
+        } finally {
+            receiver.stop(0);
+        }
+    }
+
+    private void putAndAwaitEvent(String key, Queue<String> events) throws IOException {
+        nodes.a().cluster().bucket("photos").put(key, CONTENT);
+        await(key).atMost(LocalCluster.PATIENCE).until(() -> events.toString().contains(key));
+    }
+
+    /** Starts nodes with copies of their directories that lack their last run. */
+    private void putBack(List<String> labels, UnaryOperator<KeplerOptions.Builder> change) throws Exception {
+        Map<String, Path> copies = new HashMap<>();
+        for (String label : labels) {
+            nodes.stop(label);
+            copies.put(label, copyOf(label));
+            nodes.start(label, change);
+            nodes.awaitHealthy();
+        }
+        labels.forEach(nodes::stop);
+        for (String label : labels) {
+            nodes.start(label, options -> change.apply(options).dataDirectory(copies.get(label)));
+        }
+    }
+
+    @Test
     void aDrainedNodeIsKept() throws Exception {
         startWithFile(4, AS_IS);
         KeplerNode drained = nodes.node("node-d");
@@ -230,6 +356,30 @@ class AdviceTest {
         follow("keys remove", this::logged);
 
         assertThat(NodeAdmin.of(nodes.a()).keys().list()).hasSize(1);
+    }
+
+    @Test
+    void aFeatureThatWaitsForALevelNamesTheRise() throws Exception {
+        Path fixture = Path.of("../kepler-impl/src/test/resources/data-directories/cluster-eb7be69e.zip");
+        try (FileSystem zipped = FileSystems.newFileSystem(fixture)) {
+            copy(zipped.getPath("/"), data);
+        }
+        String secret = "correct horse battery staple";
+        for (String label : List.of("a", "b", "c")) {
+            nodes.start(label, options -> options.clusterSecret(secret));
+        }
+        nodes.awaitHealthy();
+        Terminal operator = new Terminal().calling(nodes.node("a")).with("CLUSTER_SECRET", secret);
+        nodes.node("a").cluster().createBucket("limited");
+        Callable<String> withQuota = () -> {
+            Terminal.Result result = operator.run("buckets", "--set-quota", "limited", "--max-size", "1GB");
+            return result.exitCode() == 0 ? "set" : result.err();
+        };
+
+        follow(operator, "upgrade finish", withQuota, Map.of());
+
+        await().atMost(LocalCluster.PATIENCE).until(withQuota, "set"::equals);
+        nodes.awaitHealthy();
     }
 
     @Test
