@@ -1,6 +1,7 @@
 package io.keplerfs.folder;
 
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.text.GlobReader;
 import java.io.File;
 import java.text.Normalizer;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
 /**
@@ -57,21 +59,22 @@ final class GlobTokens {
         }
     }
 
-    private final String given;
-    private final String glob;
-    private int index;
+    private final GlobReader reader;
 
     private GlobTokens(String given) {
-        this.given = given;
-        this.glob = Normalizer.normalize(given, Normalizer.Form.NFC);
+        this.reader = new GlobReader(Normalizer.normalize(given, Normalizer.Form.NFC));
     }
 
     /** @throws IllegalArgumentException if the text is no glob */
     static List<Token> of(String glob) {
-        GlobTokens reader = new GlobTokens(glob);
+        GlobTokens parser = new GlobTokens(glob);
         List<Token> tokens = new ArrayList<>();
-        while (reader.index < reader.glob.length()) {
-            tokens.add(reader.token());
+        try {
+            while (parser.reader.hasNext()) {
+                tokens.add(parser.token());
+            }
+        } catch (PatternSyntaxException malformed) {
+            throw invalid(glob, malformed.getDescription());
         }
         return tokens;
     }
@@ -121,7 +124,7 @@ final class GlobTokens {
     }
 
     private Token token() {
-        int next = take("");
+        int next = reader.take("");
         return switch (next) {
             case '*' -> stars();
             case '?' -> new Token(Kind.CHARACTER, "[^/]", ANY);
@@ -130,7 +133,7 @@ final class GlobTokens {
             default -> {
                 int character = unescaped(next);
                 if (next == '\\' && character == '/' && isWhereSlashHasMeaning()) {
-                    throw invalid(given, "write the slash without a backslash");
+                    throw reader.invalid("write the slash without a backslash");
                 }
                 yield literal(character == '/' ? Kind.SLASH : Kind.CHARACTER, character);
             }
@@ -139,12 +142,12 @@ final class GlobTokens {
 
     /** After two stars and at the end, git reads an escaped slash differently from a plain one. */
     private boolean isWhereSlashHasMeaning() {
-        return glob.startsWith("**\\/", index - 4) || glob.substring(index).isBlank();
+        return reader.taken().endsWith("**\\/") || reader.rest().isBlank();
     }
 
     private Token stars() {
         Kind kind = Kind.STAR;
-        while (skip('*')) {
+        while (reader.skip("*")) {
             kind = Kind.DOUBLE_STAR;
         }
         return new Token(kind, "[^/]*", ANY);
@@ -155,75 +158,56 @@ final class GlobTokens {
         if (character != '\\') {
             return character;
         }
-        int escaped = take("a character must follow the backslash. Paths have forward slashes, also on Windows");
+        int escaped = reader.take("a character must follow the backslash. Paths have forward slashes, also on Windows");
         boolean separates = File.separatorChar == '\\'
                 ? "[]{},!# \\".indexOf(escaped) < 0
                 : Character.isLetterOrDigit(escaped) || escaped == '_';
         if (separates) {
-            throw invalid(given, "paths have forward slashes, also on Windows. For a backslash in a name, write two");
+            throw reader.invalid("paths have forward slashes, also on Windows. For a backslash in a name, write two");
         }
         return escaped;
     }
 
     /** A bracket that closes nothing is a member, and so is a dash that has no character on both sides. */
     private Token brackets() {
-        StringBuilder set = new StringBuilder(skip('!') || skip('^') ? "(?!/)[^" : "(?!/)[");
+        StringBuilder set = new StringBuilder(reader.skip("!") || reader.skip("^") ? "(?!/)[^" : "(?!/)[");
         do {
-            Matcher named = CLASS.matcher(glob).region(index, glob.length());
+            Matcher named = CLASS.matcher(reader.rest());
             if (named.lookingAt()) {
                 if (!CLASSES.containsKey(named.group(1))) {
-                    throw invalid(given, "there is no class " + Excerpt.of(named.group()));
+                    throw reader.invalid("there is no class " + Excerpt.of(named.group()));
                 }
                 set.append(CLASSES.get(named.group(1)));
-                index = named.end();
+                reader.skip(named.group());
             } else {
                 set.append(range());
             }
-        } while (!skip(']'));
+        } while (!reader.skip("]"));
         return new Token(Kind.SET, set + "]", ANY);
     }
 
     private String range() {
         int first = member();
-        if (glob.startsWith("-]", index) || !skip('-')) {
-            return quoted(first);
+        if (reader.rest().startsWith("-]") || !reader.skip("-")) {
+            return GlobReader.quoted(first);
         }
         int last = member();
         if (last < first) {
-            throw invalid(given, "a range must begin with its lower end");
+            throw reader.invalid("a range must begin with its lower end");
         }
-        return quoted(first) + "-" + quoted(last);
+        return GlobReader.quoted(first) + "-" + GlobReader.quoted(last);
     }
 
     private int member() {
-        int character = unescaped(take("] is missing"));
+        int character = unescaped(reader.take("] is missing"));
         if (character == '/') {
-            throw invalid(given, "brackets cannot match a slash");
+            throw reader.invalid("brackets cannot match a slash");
         }
         return character;
     }
 
     private static Token literal(Kind kind, int codePoint) {
-        return new Token(kind, quoted(codePoint), Character.toString(codePoint));
-    }
-
-    private static String quoted(int codePoint) {
-        return "\\x{" + Integer.toHexString(codePoint) + "}";
-    }
-
-    private boolean skip(char expected) {
-        boolean found = index < glob.length() && glob.charAt(index) == expected;
-        index += found ? 1 : 0;
-        return found;
-    }
-
-    private int take(String problemAtEnd) {
-        if (index == glob.length()) {
-            throw invalid(given, problemAtEnd);
-        }
-        int codePoint = glob.codePointAt(index);
-        index += Character.charCount(codePoint);
-        return codePoint;
+        return new Token(kind, GlobReader.quoted(codePoint), Character.toString(codePoint));
     }
 
     static IllegalArgumentException invalid(String glob, String problem) {

@@ -63,8 +63,8 @@ final class IgnorePattern {
     }
 
     /**
-     * Two stars beside other characters are one star to git, and cross directories for rclone and rsync. They pass only where both
-     * readings choose the same files.
+     * Two stars within a name, as in {@code a**b}, are one star, as for git. With a slash on one side only, as in {@code logs/**.gz},
+     * their writer means any depth, which git does not. As an exclude they would then fail to protect files, so they are refused.
      */
     private Pattern regex(List<Token> tokens, boolean anchored) {
         StringBuilder regex = new StringBuilder();
@@ -74,10 +74,11 @@ final class IgnorePattern {
             Token token = tokens.get(index);
             boolean beginsPart = index == 0 || tokens.get(index - 1).is(Kind.SLASH);
             boolean last = index == tokens.size() - 1;
-            if (!token.is(Kind.DOUBLE_STAR)) {
+            boolean endsPart = last || tokens.get(index + 1).is(Kind.SLASH);
+            if (!token.is(Kind.DOUBLE_STAR) || !(beginsPart || endsPart)) {
                 regex.append(token.regex());
                 atAnyDepth = false;
-            } else if (beginsPart && !last && tokens.get(index + 1).is(Kind.SLASH)) {
+            } else if (beginsPart && endsPart && !last) {
                 regex.append("(?:.*/)?");
                 atAnyDepth = true;
                 index++;

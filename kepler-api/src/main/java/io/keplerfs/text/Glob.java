@@ -8,12 +8,11 @@ import java.util.regex.PatternSyntaxException;
  * would not do: on Windows it ignores case and expects backslashes.
  */
 public final class Glob {
-    private final String glob;
-    private int index;
+    private final GlobReader reader;
     private boolean inGroup;
 
     private Glob(String glob) {
-        this.glob = glob;
+        this.reader = new GlobReader(glob);
     }
 
     /** @throws PatternSyntaxException if the text is no glob */
@@ -23,18 +22,18 @@ public final class Glob {
 
     private Pattern compile() {
         StringBuilder regex = new StringBuilder();
-        while (index < glob.length() || inGroup) {
-            int next = take("} is missing");
+        while (reader.hasNext() || inGroup) {
+            int next = reader.take("} is missing");
             regex.append(
                     switch (next) {
-                        case '*' -> skip('*') ? ".*" : "[^/]*";
+                        case '*' -> reader.skip("*") ? ".*" : "[^/]*";
                         case '?' -> "[^/]";
-                        case '\\' -> literal(take("a character must follow the backslash"));
+                        case '\\' -> GlobReader.quoted(reader.take("a character must follow the backslash"));
                         case '[' -> brackets();
                         case '{' -> beginGroup();
-                        case ',' -> inGroup ? "|" : literal(next);
-                        case '}' -> inGroup ? endGroup() : literal(next);
-                        default -> literal(next);
+                        case ',' -> inGroup ? "|" : GlobReader.quoted(next);
+                        case '}' -> inGroup ? endGroup() : GlobReader.quoted(next);
+                        default -> GlobReader.quoted(next);
                     });
         }
         return Pattern.compile(regex.toString(), Pattern.DOTALL);
@@ -42,7 +41,7 @@ public final class Glob {
 
     private String beginGroup() {
         if (inGroup) {
-            throw invalid("groups cannot be nested");
+            throw reader.invalid("groups cannot be nested");
         }
         inGroup = true;
         return "(?:";
@@ -54,37 +53,14 @@ public final class Glob {
     }
 
     private String brackets() {
-        StringBuilder set = new StringBuilder(skip('!') ? "[[^/]&&[^" : "[[^/]&&[");
-        while (!skip(']')) {
-            int next = take("] is missing");
+        StringBuilder set = new StringBuilder(reader.skip("!") ? "[[^/]&&[^" : "[[^/]&&[");
+        while (!reader.skip("]")) {
+            int next = reader.take("] is missing");
             if (next == '/') {
-                throw invalid("brackets cannot match a slash");
+                throw reader.invalid("brackets cannot match a slash");
             }
-            set.append(next == '-' ? "-" : literal(next));
+            set.append(next == '-' ? "-" : GlobReader.quoted(next));
         }
         return set + "]]";
-    }
-
-    private static String literal(int codePoint) {
-        return "\\x{" + Integer.toHexString(codePoint) + "}";
-    }
-
-    private boolean skip(char expected) {
-        boolean found = index < glob.length() && glob.charAt(index) == expected;
-        index += found ? 1 : 0;
-        return found;
-    }
-
-    private int take(String problemAtEnd) {
-        if (index == glob.length()) {
-            throw invalid(problemAtEnd);
-        }
-        int codePoint = glob.codePointAt(index);
-        index += Character.charCount(codePoint);
-        return codePoint;
-    }
-
-    private PatternSyntaxException invalid(String problem) {
-        return new PatternSyntaxException(problem, glob, index - 1);
     }
 }

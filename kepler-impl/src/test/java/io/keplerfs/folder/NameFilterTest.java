@@ -29,6 +29,8 @@ class NameFilterTest {
             logs/{a,}     | logs/a            | logs/b
             **.jpg        | a.jpg d/a.jpg     | a.png
             **/**.jpg     | a.jpg d/a.jpg     | a.png
+            a**b          | ab axb d/axb/c    | a/b ax/xb
+            {d/a**b,c}    | d/axb c           | d/a/b
             logs/*        | logs/ logs/a/b    | logs d/logs/a
             """)
     void aGlobMatches(String glob, String matching, String others) {
@@ -51,8 +53,8 @@ class NameFilterTest {
                 "work\\private",
                 "cache\\",
                 "logs/**.gz",
-                "a**b",
-                "{a**b,c}",
+                "a**/b",
+                "{a/**b,c}",
                 "[[:digits:]]",
                 "[z-a]"
             })
