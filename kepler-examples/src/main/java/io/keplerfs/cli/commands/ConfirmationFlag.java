@@ -39,6 +39,9 @@ final class ConfirmationFlag {
         try {
             String answer =
                     new BufferedReader(new InputStreamReader(environment.in(), StandardCharsets.UTF_8)).readLine();
+            if (answer == null) {
+                environment.err().println(); // the terminal shows no line end for Ctrl-D
+            }
             return answer != null && answer.strip().matches("(?i)y|yes");
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

@@ -43,7 +43,7 @@ final class BarProgress implements Progress {
 
     @Override
     public void remark(String text) {
-        bar.setExtraMessage(text);
+        bar.setExtraMessage(" " + text);
     }
 
     @Override

@@ -52,7 +52,11 @@ class BorrowedCommandsTest {
                 .build());
         key = ClusterAdmin.of(node.cluster())
                 .accessKeys()
-                .create(AccessKeyOptions.named("clients").withRights(Rights.NONE.with(Right.READ, Rights.EVERY_BUCKET).with(Right.WRITE, Rights.EVERY_BUCKET).with(Right.BUCKETS, Rights.EVERY_BUCKET)));
+                .create(AccessKeyOptions.named("clients")
+                        .withRights(Rights.NONE
+                                .with(Right.READ, Rights.EVERY_BUCKET)
+                                .with(Right.WRITE, Rights.EVERY_BUCKET)
+                                .with(Right.BUCKETS, Rights.EVERY_BUCKET)));
     }
 
     @AfterAll
@@ -178,15 +182,25 @@ class BorrowedCommandsTest {
 
     private Map<String, String> variables(String url) {
         return Map.of(
-                "HOME", work.toString(),
-                "AWS_EC2_METADATA_DISABLED", "true",
-                "AWS_DEFAULT_REGION", "us-east-1",
-                "AWS_ACCESS_KEY_ID", key.key().id(),
-                "AWS_SECRET_ACCESS_KEY", key.secret(),
-                "RCLONE_CONFIG_K_TYPE", "s3",
-                "RCLONE_CONFIG_K_PROVIDER", "Other",
-                "RCLONE_CONFIG_K_ENDPOINT", url,
-                "RCLONE_CONFIG_K_ACCESS_KEY_ID", key.key().id(),
-                "RCLONE_CONFIG_K_SECRET_ACCESS_KEY", key.secret());
+                "HOME",
+                work.toString(),
+                "AWS_EC2_METADATA_DISABLED",
+                "true",
+                "AWS_DEFAULT_REGION",
+                "us-east-1",
+                "AWS_ACCESS_KEY_ID",
+                key.key().id(),
+                "AWS_SECRET_ACCESS_KEY",
+                key.secret(),
+                "RCLONE_CONFIG_K_TYPE",
+                "s3",
+                "RCLONE_CONFIG_K_PROVIDER",
+                "Other",
+                "RCLONE_CONFIG_K_ENDPOINT",
+                url,
+                "RCLONE_CONFIG_K_ACCESS_KEY_ID",
+                key.key().id(),
+                "RCLONE_CONFIG_K_SECRET_ACCESS_KEY",
+                key.secret());
     }
 }
