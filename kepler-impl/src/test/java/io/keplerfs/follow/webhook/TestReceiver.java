@@ -17,24 +17,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 
 /** Takes events on loopback, and keeps those that it has confirmed, by bucket. */
-final class TestReceiver implements AutoCloseable {
+public final class TestReceiver implements AutoCloseable {
     private final HttpServer server;
     private final Map<String, BlockingQueue<Post>> confirmed = new ConcurrentHashMap<>();
 
     /** The status for the events of a bucket. Without one it is 200. */
     final Map<String, ToIntFunction<Post>> answers = new ConcurrentHashMap<>();
 
-    record Post(String signature, byte[] body) {
+    public record Post(String signature, byte[] body) {
         JsonObject json() {
             return JsonTrees.parse(new String(body, UTF_8)).getAsJsonObject();
         }
 
-        boolean isTest() {
+        public boolean isTest() {
             return !json().has("Records");
         }
 
         /** A field of the record, such as {@code s3.object.key}. Empty if it is missing. */
-        String field(String path) {
+        public String field(String path) {
             JsonObject parent =
                     isTest() ? json() : json().getAsJsonArray("Records").get(0).getAsJsonObject();
             String[] names = path.split("\\.", -1);
@@ -45,12 +45,12 @@ final class TestReceiver implements AutoCloseable {
             return parent != null && parent.has(last) ? parent.get(last).getAsString() : "";
         }
 
-        String key() {
+        public String key() {
             return field("s3.object.key");
         }
     }
 
-    TestReceiver() throws IOException {
+    public TestReceiver() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             Post post = new Post(
@@ -72,11 +72,11 @@ final class TestReceiver implements AutoCloseable {
         return server.getAddress().getPort();
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + port() + "/events?token=hidden";
     }
 
-    BlockingQueue<Post> queueOf(String bucket) {
+    public BlockingQueue<Post> queueOf(String bucket) {
         return confirmed.computeIfAbsent(bucket, unseen -> new LinkedBlockingQueue<>());
     }
 
