@@ -169,6 +169,16 @@ final class NodeRpc implements Rpc, Transport.Handler {
         return guard.get().hasForgotten(node);
     }
 
+    @Override
+    public CompletableFuture<Void> shareRun() {
+        return guard.get().shareRun();
+    }
+
+    @Override
+    public CompletableFuture<Void> compareRuns() {
+        return guard.get().compareRuns();
+    }
+
     /** Counts the messages between this node and others. */
     TrafficMeter traffic() {
         return traffic;

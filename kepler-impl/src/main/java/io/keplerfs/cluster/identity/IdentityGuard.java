@@ -149,6 +149,16 @@ public final class IdentityGuard {
         return runs.ledger().hasForgotten(node);
     }
 
+    /** See {@link Rpc#shareRun}. */
+    public CompletableFuture<Void> shareRun() {
+        return runs.share();
+    }
+
+    /** See {@link Rpc#compareRuns}. */
+    public CompletableFuture<Void> compareRuns() {
+        return runs.compareWithAll();
+    }
+
     /** Why this node stays out until its end. Empty if it is no twin. */
     public Optional<String> twin() {
         return twins.verdict();

@@ -26,12 +26,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Spreads and stores the {@link RunLedger} of this node. Confined to the loop, except where a method says otherwise.
  *
  * <p>Two members <em>compare</em> ledgers before they first work together in their runs. After that a node takes a step in each second
- * in which it has worked, and tells two members. No call waits for these steps.
+ * in which it has worked, and tells two members. Only a change feed waits for that.
  *
  * <pre>
  * request            u8 kind | report
@@ -46,6 +47,8 @@ final class RunGossip {
     private static final Duration TICK = Duration.ofSeconds(1);
     /** Calls that wait for a comparison have their own limits. This one is for a member that is very slow. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** A change feed waits no longer for members that stall. */
+    private static final Duration FEED_WAITS = Duration.ofMillis(500);
     /** A node that takes no steps compares so rarely. That passes on what it knows of third nodes. */
     private static final int IDLE_TICKS = 10;
     /** Runs in an entry. A third node cannot compare reports that are further apart, so it asks the node itself. */
@@ -66,6 +69,9 @@ final class RunGossip {
 
     /** Written on the loop and read by any thread. */
     private volatile RunLedger ledger = RunLedger.EMPTY;
+
+    /** A mark of this node that another member has heard. Written on the loop and read by any thread. */
+    private volatile Optional<Run.Mark> shared = Optional.empty();
 
     private RunLedger stored = RunLedger.EMPTY;
     private UUID clusterId = NO_CLUSTER;
@@ -180,6 +186,56 @@ final class RunGossip {
         return running.done;
     }
 
+    /** See {@link Rpc#shareRun}. Thread-safe. */
+    CompletableFuture<Void> share() {
+        if (!tellsOwnMarks || shared.equals(Optional.of(run.mark()))) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return briefly(done -> {
+            Run.Mark mark = run.mark();
+            learn(RunLedger.EMPTY);
+            List<NodeId> peers = toldNext().stream().filter(compared::contains).toList();
+            AtomicInteger failures = new AtomicInteger();
+            for (NodeId peer : peers) {
+                // A comparison that has just begun may lack the mark.
+                loop.when(exchange(peer, ledger), (heard, failure) -> {
+                    if (failure == null) {
+                        shared = Optional.of(mark);
+                    }
+                    if (failure == null || failures.incrementAndGet() == peers.size()) {
+                        done.run();
+                    }
+                });
+            }
+            if (peers.isEmpty()) {
+                done.run();
+            }
+        });
+    }
+
+    /** See {@link Rpc#compareRuns}. Thread-safe. */
+    CompletableFuture<Void> compareWithAll() {
+        return briefly(done -> loop.when(
+                CompletableFuture.allOf(reachableOthers().stream()
+                        .filter(this::mustCompare)
+                        .map(this::compare)
+                        .toArray(CompletableFuture<?>[]::new)),
+                (heard, failure) -> done.run()));
+    }
+
+    /** Begins a task on the loop, and completes when it says that it is done, or after {@link #FEED_WAITS}. */
+    private CompletableFuture<Void> briefly(Consumer<Runnable> task) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            Loop.Timer timer = loop.schedule(FEED_WAITS, () -> done.complete(null));
+            task.accept(() -> {
+                timer.cancel();
+                done.complete(null);
+            });
+        });
+        return done;
+    }
+
     /**
      * Hears what a peer knows before this node tells its own marks. A release of level 2 drops a mark that is too old to be compared with
      * them, and that mark may be the only proof of a restore.
@@ -257,22 +313,32 @@ final class RunGossip {
     /** Tells the next member, one that comes 2, 4, 8 or more places later, and those that have forgotten. */
     private void tell() {
         hasNews = false;
-        List<NodeId> others = views.ownership().stream()
+        Set<NodeId> told = new TreeSet<>(ledger.forgetful());
+        told.remove(rpc.self());
+        told.addAll(toldNext());
+        for (NodeId peer : told) {
+            var unused = compare(peer);
+        }
+    }
+
+    private List<NodeId> reachableOthers() {
+        return views.ownership().stream()
                 .flatMap(known -> known.allMembers().stream())
                 .filter(node -> !node.equals(rpc.self()) && rpc.reachable(node))
                 .sorted()
                 .toList();
-        Set<NodeId> told = new TreeSet<>(ledger.forgetful());
-        told.remove(rpc.self());
+    }
+
+    private Set<NodeId> toldNext() {
+        List<NodeId> others = reachableOthers();
+        Set<NodeId> told = new TreeSet<>();
         if (!others.isEmpty()) {
             int next = -Collections.binarySearch(others, rpc.self()) - 1;
             int doublings = Math.max(1, Integer.SIZE - 1 - Integer.numberOfLeadingZeros(others.size()));
             told.add(others.get(next % others.size()));
             told.add(others.get((next + (2 << (ticks.get() % doublings)) - 1) % others.size()));
         }
-        for (NodeId peer : told) {
-            var unused = compare(peer);
-        }
+        return told;
     }
 
     private WireWriter report(WireWriter out, NodeId peer, RunLedger known) {

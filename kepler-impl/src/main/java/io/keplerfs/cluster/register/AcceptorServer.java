@@ -2,6 +2,7 @@ package io.keplerfs.cluster.register;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
@@ -26,6 +27,7 @@ import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -103,12 +105,21 @@ public record AcceptorServer(
         return look(request, page.bucket(), snapshot -> LocalListing.page(snapshot, page));
     }
 
-    /** New rows take a step of the run, so that a copy of the store from before them lacks the mark. A full disk stops no feed. */
-    private static CompletableFuture<RegisterAnswer> marked(List<StampedRegister> rows, List<Run.Mark> known, Run run) {
+    /**
+     * New rows take a step of the run, so that a copy of the store from before them lacks the mark. A full disk stops no feed. Another
+     * member hears the mark before a cursor gets it. Otherwise a restore of this node alone would look like one of the cluster.
+     */
+    private CompletableFuture<RegisterAnswer> marked(List<StampedRegister> rows, List<Run.Mark> known, Run run) {
         boolean isRestored = !known.stream().allMatch(run::hasPassed);
         CompletableFuture<Run.Mark> mark =
                 rows.isEmpty() ? completedFuture(run.mark()) : run.advance().exceptionally(unwritten -> run.mark());
-        return mark.thenApply(reached -> new Stamped(rows, Optional.of(reached), isRestored));
+        return mark.thenCompose(reached -> (isRestored ? rpc.compareRuns() : rpc.shareRun()).thenApply(heard -> {
+            if (rpc.hasForgotten(rpc.self())) {
+                throw new CompletionException(
+                        new UnavailableException("this node was put back to an earlier state and has yet to heal"));
+            }
+            return new Stamped(rows, Optional.of(reached), isRestored);
+        }));
     }
 
     /**

@@ -62,6 +62,19 @@ public interface Rpc {
         return false;
     }
 
+    /**
+     * Completes when another member has heard how far the run of this node has come, so that it would notice a restore of this node.
+     * Also completes if none answers in time, and never fails.
+     */
+    default CompletableFuture<Void> shareRun() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Completes when this node has heard what each member that answers in time knows of its earlier runs. Never fails. */
+    default CompletableFuture<Void> compareRuns() {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Returns the label of the node for messages to people, or its id while the label is unknown. */
     default String nameOf(NodeId node) {
         return node.toString();

@@ -276,6 +276,33 @@ class CopyStoriesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, 0", "3, 1", "5, 0", "5, 1", "5, 2", "5, 3", "5, 4"})
+    void aCursorOutlivesASnapshotOfOneNodeFromAMomentBefore(int size, int restored) {
+        while (world.nodes.size() < size) {
+            world.newNode(false).start();
+            world.awaitOne(world.nodes);
+        }
+        WholeNode node = world.nodes.get(restored);
+        write(a, "old");
+        DiskContent snapshot = snapshotOf(node);
+        CompletableFuture<ChangePage> page = files(a).changePageAsync(Optional.empty());
+        assertThat(world.loop.runUntil(page::isDone, MOMENT)).isTrue();
+
+        restore(node, snapshot);
+        CompletableFuture<ChangePage> early =
+                files(c).changePageAsync(Optional.of(page.join().cursor()));
+        world.pass(Duration.ofMinutes(1));
+        world.awaitOne(world.nodes);
+        write(b, "new");
+
+        assertThat(early.handle((next, failure) -> String.valueOf(failure)).join())
+                .doesNotContain("PreconditionFailedException");
+        assertThat(pageAfter(b, Optional.of(page.join().cursor())).changes())
+                .extracting(Change::key)
+                .contains("new");
+    }
+
     @Test
     void aCursorEndsWithTheClusterEvenIfANodeHasHealedSince() {
         DiskContent older = snapshotOf(a);
