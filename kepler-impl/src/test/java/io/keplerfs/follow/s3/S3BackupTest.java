@@ -1,0 +1,222 @@
+package io.keplerfs.follow.s3;
+
+import static io.keplerfs.admin.MirrorCopy.Outcome.MISSING;
+import static io.keplerfs.admin.MirrorCopy.Outcome.RESTORED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.RestoreOptions;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
+import io.keplerfs.follow.s3.ProviderMock.Cloud;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs the mirror of a whole node, and restores, against the mocks of providers. */
+class S3BackupTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final List<MirrorCopy.Finding> findings = new ArrayList<>();
+    private ProviderMock server;
+    private Target target;
+    private KeplerNode node;
+    private Bucket docs;
+    private int restores;
+
+    private void start(Cloud provider) throws IOException {
+        server = new ProviderMock(provider);
+        target = Target.s3("offsite", server.url(), "id", "secret").withBucket("copy");
+        node = KeplerNode.start(KeplerOptions.inMemory("one", InMemoryNetwork.create())
+                .targets(List.of(target))
+                .build());
+        docs = node.cluster().createBucket("docs");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        node.close();
+        server.close();
+    }
+
+    private Mirrors mirrors() {
+        return ClusterAdmin.of(node.cluster()).mirrors();
+    }
+
+    private void mirror() throws IOException {
+        mirrors().add("docs", "offsite", MirrorOptions.defaults().withHistory(false));
+        await().atMost(PATIENCE).until(() -> mirrors().list().get(0).lag().isPresent());
+    }
+
+    private void put(String key, int changes) throws IOException {
+        docs.put(key, key.getBytes(UTF_8));
+        awaitChanges(changes);
+    }
+
+    private void awaitChanges(int count) {
+        await().atMost(PATIENCE).until(() -> mirrors().list().get(0).changes() >= count);
+    }
+
+    private MirrorCopy.Report restore(RestoreOptions options) throws IOException {
+        findings.clear();
+        try (MirrorCopy copy = MirrorCopy.open(node.cluster(), "restored-" + ++restores, target)) {
+            return copy.restore(options, findings::add);
+        }
+    }
+
+    private HttpRequest.Builder request(String name) {
+        return HttpRequest.newBuilder(URI.create(server.url() + "/copy/" + name));
+    }
+
+    private void send(HttpRequest.Builder request) throws Exception {
+        assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding())
+                        .statusCode())
+                .isBetween(200, 204);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aNewFileCostsItsPutAndAShareOfItsPage(Cloud provider) throws IOException {
+        start(provider);
+        mirror();
+        put("first", 1);
+
+        server.requests.clear();
+        put("deep/in/folders/lone", 2);
+        assertThat(requestsForChanges())
+                .hasSize(2)
+                .allMatch(request -> request.method().equals("PUT"));
+
+        server.requests.clear();
+        CompletableFuture.allOf(IntStream.range(0, 60)
+                        .mapToObj(number -> docs.putAsync("folder-" + number + "/file", new byte[1]))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+        awaitChanges(62);
+        assertThat(requestsForChanges()).hasSizeBetween(61, 120);
+    }
+
+    /** Without the check of each minute, which is two requests, and the comparison after the first pass. */
+    private List<ProviderMock.Arrived> requestsForChanges() {
+        List<ProviderMock.Arrived> requests = new ArrayList<>();
+        boolean isOfCheck = false;
+        for (ProviderMock.Arrived request : server.requests) {
+            if (request.name().isEmpty()) {
+                isOfCheck |= request.uri().contains("versioning");
+                assertThat(request.uri()).doesNotContain("prefix=deep", "prefix=folder");
+            } else if (isOfCheck && request.name().equals(".kepler/claim")) {
+                isOfCheck = false;
+            } else {
+                requests.add(request);
+            }
+        }
+        return requests;
+    }
+
+    @Test
+    void aFileAndAFolderWithOneNameStillGetDifferentObjects() throws IOException {
+        start(Cloud.R2);
+        mirror();
+        put("a", 1);
+        put("a/b", 2);
+        put("c/d", 3);
+        put("c", 4);
+
+        assertThat(server.requests)
+                .filteredOn(request ->
+                        request.method().equals("PUT") && !request.name().startsWith(".kepler/"))
+                .extracting(ProviderMock.Arrived::name)
+                .containsExactly("a", "c/d");
+        assertThat(restore(RestoreOptions.defaults()).counts()).isEqualTo(Map.of(RESTORED, 4L));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRestoreNamesWhatTheProviderHasLost(Cloud provider) throws Exception {
+        start(provider);
+        mirror();
+        put("kept", 1);
+        put("lost", 2);
+        assertThat(restore(RestoreOptions.defaults().withMaxAge(Duration.ofHours(1)))
+                        .counts())
+                .isEqualTo(Map.of(RESTORED, 2L));
+        Instant before = server.now();
+
+        send(request("lost").DELETE());
+
+        assertThat(restore(RestoreOptions.defaults()).counts()).isEqualTo(Map.of(RESTORED, 1L, MISSING, 1L));
+        if (provider == Cloud.GOOGLE) {
+            restore(RestoreOptions.defaults().withTime(before));
+            assertThat(findings)
+                    .filteredOn(found -> found.outcome() == RESTORED)
+                    .hasSize(2);
+        }
+    }
+
+    @Test
+    void aTargetThatDeniesTheIndexGetsTheFilesAndTheStatusSaysSo() throws IOException {
+        start(Cloud.R2);
+        server.denies = request -> request.name().startsWith(".kepler/index/");
+        mirror();
+        put("a", 1);
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(mirrors().list().get(0).problem())
+                        .contains("the index", "PutObject '.kepler/index/head-"));
+        assertThat(restore(RestoreOptions.defaults()).counts()).isEqualTo(Map.of(RESTORED, 1L, MISSING, 1L));
+    }
+
+    /** See make-backup.sh beside the files. */
+    @ParameterizedTest
+    @CsvSource({"ded580ac, false", "level-3, true"})
+    void theBackupOfEachReleaseRestores(String release, boolean hasIndex) throws Exception {
+        start(Cloud.R2);
+        for (String line : Files.readAllLines(Path.of("src/test/resources/follow/backup-" + release + ".tsv"))) {
+            String[] fields = line.split("\t");
+            HttpRequest.Builder put = request(fields[0])
+                    .PUT(HttpRequest.BodyPublishers.ofByteArray(
+                            Base64.getDecoder().decode(fields[3])));
+            send(
+                    fields[1].isEmpty()
+                            ? put
+                            : put.header(ObjectHead.ORIGIN, fields[1]).header(DescriptionHeader.NAME, fields[2]));
+        }
+
+        MirrorCopy.Report report = restore(RestoreOptions.defaults());
+
+        assertThat(report.counts()).isEqualTo(Map.of(RESTORED, 109L));
+        assertThat(report.completeAt().isPresent()).isEqualTo(hasIndex);
+        assertThat(node.cluster().bucket("restored-1").get("1.txt"))
+                .asString(UTF_8)
+                .isEqualTo("second");
+        assertThat(node.cluster().bucket("restored-1").get("109.txt"))
+                .asString(UTF_8)
+                .isEqualTo("file 109");
+    }
+}
