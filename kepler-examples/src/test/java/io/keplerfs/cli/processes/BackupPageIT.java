@@ -220,7 +220,7 @@ class BackupPageIT {
         boolean inBlock = false;
         for (String line : Files.readAllLines(PAGE)) {
             if (line.startsWith("```")) {
-                inBlock = !inBlock;
+                inBlock = line.equals("```sh");
             } else if (inBlock) {
                 commands.add(line);
             }

@@ -37,7 +37,7 @@ final class Batch {
     void deliver(Delivery delivery, Crew crew, FollowerState state, FailedChanges failed)
             throws IOException, InterruptedException {
         if (!left.isEmpty()) {
-            delivery.beforeChanges(left.size());
+            delivery.beforeChanges(left);
             AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
             List<Attempt> attempts = left.stream()
                     .map(change -> new Attempt(delivery, change, failure))

@@ -84,8 +84,8 @@ public interface Delivery extends AutoCloseable {
     /** Runs after each page, and before its cursor is stored. */
     default void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {}
 
-    /** Runs after this many changes were read, and before they are delivered. */
-    default void beforeChanges(int count) throws IOException {}
+    /** Runs after changes were read, and before they are delivered. */
+    default void beforeChanges(List<Change> changes) throws IOException {}
 
     /** What an operator should know although changes arrive. Empty if there is nothing. */
     default String problem() {

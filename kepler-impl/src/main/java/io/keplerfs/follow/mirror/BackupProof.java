@@ -9,7 +9,6 @@ import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.mirror.index.IndexSearch;
 import io.keplerfs.follow.mirror.index.IndexTable;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -20,15 +19,12 @@ import org.jspecify.annotations.Nullable;
  * backup under the key of the claim. Thread-safe.
  */
 final class BackupProof implements AutoCloseable {
-    /** A mirror that runs writes its index a moment after it has deleted a copy. */
-    private static final Duration INDEX_DELAY = Duration.ofSeconds(2);
-
     private final IndexSearch search;
     private final FileWalk walk;
     private final Optional<Instant> time;
     private Optional<IndexTable> index = Optional.empty();
 
-    /** The index that came next. Null until it is needed. */
+    /** The index at the end of the restore. Null until it is needed. */
     private @Nullable List<IndexTable> later;
 
     /** @param time of the state to prove, or empty for the current one */
@@ -111,7 +107,8 @@ final class BackupProof implements AutoCloseable {
 
     /** Whether the bucket had this file, as far as an index tells. */
     boolean expects(String key) throws IOException {
-        return index.isPresent() && index.get().find(key).isPresent();
+        return index.isPresent()
+                && index.get().find(key).filter(line -> !line.isLeaving()).isPresent();
     }
 
     /** Takes a key out of {@link #eachUnseen}. */
@@ -132,7 +129,8 @@ final class BackupProof implements AutoCloseable {
             return coverage.keepsDeleted() || copy.mark().step() > coverage.step()
                     ? Optional.empty()
                     : finding(key, MirrorCopy.Outcome.EXTRA, "the target has a copy of a file that was deleted");
-        } else if (line.get().identity().equals(copy.identity())
+        } else if (line.get().isLeaving()
+                || line.get().identity().equals(copy.identity())
                 || copy.mark().step() > Math.max(line.get().step(), coverage.step())) {
             return Optional.empty();
         }
@@ -147,26 +145,26 @@ final class BackupProof implements AutoCloseable {
     /** Tells each file of the index that {@link #see} was not called for. */
     void eachUnseen(IndexTable.Listener listener) throws IOException {
         if (index.isPresent()) {
-            index.get().eachUnticked(listener);
+            index.get().eachUnticked(line -> {
+                if (!line.isLeaving()) {
+                    listener.accept(line);
+                }
+            });
         }
     }
 
-    /** Whether the mirror itself has deleted the copy of a file after it had written the index. */
+    /** Whether the mirror itself has deleted the copy of a file since the index was read. */
     synchronized boolean wasDeletedMeanwhile(String key) throws IOException {
         if (later == null) {
             try {
-                if (time.isEmpty()) {
-                    walk.pause(INDEX_DELAY);
-                }
-                later = (time.isPresent() ? search.firstAfter(time.get()) : search.current())
-                        .stream().toList();
+                later = search.current().stream().toList();
             } catch (IndexException unknown) {
                 later = List.of();
             }
         }
         return !later.isEmpty()
                 && !later.get(0).coverage().keepsDeleted()
-                && later.get(0).find(key).isEmpty();
+                && later.get(0).find(key).map(IndexLine::isLeaving).orElse(true);
     }
 
     private static Optional<MirrorCopy.Finding> finding(String key, MirrorCopy.Outcome outcome, String detail) {

@@ -72,7 +72,7 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
     private FileWalk.Job checkOfDelete(String key, Site.Listed marker) {
         return () -> {
             proof.see(key);
-            return proof.expects(key) && !proof.wasDeletedMeanwhile(key)
+            return proof.expects(key)
                     ? Optional.of(new MirrorCopy.Finding(
                             key,
                             MirrorCopy.Outcome.MISSING,

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the index at a site in step with the cursor of its follower. It outlives a delivery that fails, with the lines that are not
- * written yet. Only {@link #add} runs on several threads.
+ * written yet. Only {@link #add} and {@link #announceDeletes} run on several threads.
  *
  * <p>The note beside the cursor names the write of the index that has all changes before that cursor. If there is none, or the site
  * has lost it, the index begins anew. A pass over all files then fills it, or else a comparison that names every key. Files go on
@@ -134,6 +134,20 @@ final class IndexUpkeep {
 
     void add(IndexLine line) {
         writer.add(line);
+    }
+
+    /** Without this, a cluster that is lost between a delete and the next commit would leave a backup that seems to lack the file. */
+    void announceDeletes(Means means, List<String> keys) throws IOException {
+        if (isWhole() && problem.isEmpty()) {
+            try {
+                writer.announceDeletes(means.objects, keys);
+            } catch (IndexException failure) {
+                log.debug(
+                        "target {} gets a delete before its index",
+                        link.target().name(),
+                        failure);
+            }
+        }
     }
 
     /** Whether a comparison must name the keys that are in order too. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -25,12 +26,24 @@ import java.util.Optional;
  *       work of its successor, where a condition could not tell.
  * </ol>
  */
-record KeyCopy(Bucket source, Site site, KnownNames names, ClaimGuard guard, TargetLink link, boolean deletes) {
+record KeyCopy(
+        Bucket source,
+        Site site,
+        KnownNames names,
+        ClaimGuard guard,
+        TargetLink link,
+        boolean deletes,
+        Announcer announcer) {
     /** A key that changes faster than it is copied must not hold up the others. The feed names it again. */
     private static final int MOST_ROUNDS = 4;
 
     /** Such a file is read once, for its hash and to be sent. */
     private static final int SMALL_BYTES = 256 << 10;
+
+    /** Hears of copies before they are deleted. */
+    interface Announcer {
+        void announceDeletes(List<String> keys) throws IOException;
+    }
 
     /**
      * What a call has left at the site.
@@ -103,6 +116,7 @@ record KeyCopy(Bucket source, Site site, KnownNames names, ClaimGuard guard, Tar
     private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file) throws IOException {
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
+            announcer.announceDeletes(List.of(key));
             site.delete(copy.get().key(), copy.get().etag());
             return new Result(Optional.empty(), 0);
         }

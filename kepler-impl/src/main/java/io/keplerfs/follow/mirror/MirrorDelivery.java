@@ -14,6 +14,7 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -94,8 +95,8 @@ public final class MirrorDelivery implements Delivery {
 
     /** A lone file would cost three requests with the claim and the index. */
     @Override
-    public void beforeChanges(int count) throws IOException {
-        if (hasIndex && count == 1) {
+    public void beforeChanges(List<Change> changes) throws IOException {
+        if (hasIndex && changes.size() == 1) {
             guard.advanceUnchecked();
         } else {
             guard.advance();
@@ -103,6 +104,8 @@ public final class MirrorDelivery implements Delivery {
         if (hasIndex) {
             index().beforeChanges(means);
         }
+        announceDeletes(
+                changes.stream().filter(Change::deleted).map(Change::key).toList());
         names().learn(site);
     }
 
@@ -126,7 +129,8 @@ public final class MirrorDelivery implements Delivery {
     public long deliver(Change change) throws IOException {
         String key = change.key();
         try {
-            KeyCopy.Result result = new KeyCopy(source, site, names(), guard, link, options.deletes()).run(key);
+            KeyCopy.Result result =
+                    new KeyCopy(source, site, names(), guard, link, options.deletes(), this::announceDeletes).run(key);
             if (result.origin().isPresent()) {
                 Origin copy = result.origin().get();
                 record(new IndexLine(key, copy.identity(), copy.mark().step()));
@@ -140,6 +144,12 @@ public final class MirrorDelivery implements Delivery {
         } catch (KeyRefusedException | RuntimeException refused) {
             record(IndexLine.refused(key, guard.mark().step()));
             throw refused;
+        }
+    }
+
+    private void announceDeletes(List<String> keys) throws IOException {
+        if (hasIndex && options.deletes()) {
+            index().announceDeletes(means, keys);
         }
     }
 

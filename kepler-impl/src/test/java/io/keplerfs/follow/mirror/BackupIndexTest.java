@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Change;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
@@ -202,6 +203,24 @@ class BackupIndexTest {
         TwoSites.deliver(mirror, "c", "d");
 
         assertThat(restore().counts()).isEqualTo(Map.of(RESTORED, 4L));
+    }
+
+    @Test
+    void aClusterThatIsLostInTheMiddleOfDeletesLeavesACleanBackup() throws IOException {
+        write("a", "b", "c", "d");
+        for (String key : List.of("a", "b", "c")) {
+            two.source.delete(key);
+        }
+        List<Change> page = List.of(
+                new Change("a", VersionId.NONE, true, ""),
+                new Change("b", VersionId.NONE, false, ""),
+                new Change("c", VersionId.NONE, true, ""));
+
+        mirror.beforeChanges(page);
+        mirror.deliver(page.get(0));
+        mirror.deliver(page.get(1));
+
+        assertThat(restore().counts()).isEqualTo(Map.of(RESTORED, 2L));
     }
 
     @Test

@@ -29,7 +29,11 @@ public final class IndexCheck {
                     faults.add(key.get() + " is " + identity + ", and the index has " + index.find(key.get()));
                 }
             }
-            index.eachUnticked(line -> faults.add("only the index has " + line));
+            index.eachUnticked(line -> {
+                if (!line.isLeaving()) {
+                    faults.add("only the index has " + line);
+                }
+            });
         }
         return faults;
     }

@@ -163,7 +163,7 @@ class MirrorDeliveryTest {
         assertThat(two.timesForgotten).isEqualTo(1);
 
         two.copies.delete(".kepler/claim");
-        assertThatThrownBy(() -> mirror.beforeChanges(2)).isInstanceOf(TargetDownException.class);
+        assertThatThrownBy(() -> mirror.beforeChanges(List.of())).isInstanceOf(TargetDownException.class);
         two.begin(1);
         assertThat(two.timesForgotten).isEqualTo(2);
     }
@@ -190,7 +190,7 @@ class MirrorDeliveryTest {
         VersionId newest = two.copies.find(".kepler/claim").orElseThrow().version();
         two.copies.versions().delete(".kepler/claim", newest, DeleteOptions.defaults());
 
-        assertThatThrownBy(() -> mirror.beforeChanges(2)).hasMessageContaining("the target was put back");
+        assertThatThrownBy(() -> mirror.beforeChanges(List.of())).hasMessageContaining("the target was put back");
         deliver(two.begin(2), "a");
         two.begin(2);
         assertThat(two.timesForgotten).isEqualTo(2);
@@ -278,7 +278,7 @@ class MirrorDeliveryTest {
     void onlyACursorThatHasExpiredByItsAgeLetsTheMirrorGoOn() throws IOException {
         MirrorDelivery mirror = two.mirror("a");
         mirror.cursorExpired(Duration.ofDays(8), ChangeCursor.TOO_OLD);
-        mirror.beforeChanges(2);
+        mirror.beforeChanges(List.of());
 
         assertThatThrownBy(() ->
                         mirror.cursorExpired(Duration.ofDays(8), "a view was forced. Begin again without a cursor"))

@@ -84,7 +84,7 @@ class SiteCopyTest {
     void theCopyOfAnotherBucketJoinsOwnFilesOnlyWithOverwrite() throws IOException {
         two.mirror("a");
         two.cluster.changeBucket(two.source.name(), now -> VERSIONED);
-        two.begin(2).beforeChanges(2);
+        two.begin(2).beforeChanges(List.of());
         put(two.cluster.createBucket(restored.name()), "own", "own");
 
         assertThatThrownBy(this::restore)
@@ -120,7 +120,7 @@ class SiteCopyTest {
                         .hasMessageContaining("kepler mirror remove " + two.source.name() + " offsite");
             }
         }
-        mirror.beforeChanges(2);
+        mirror.beforeChanges(List.of());
 
         two.source.delete("a");
         two.cluster.deleteBucket(two.source.name());
@@ -362,14 +362,14 @@ class SiteCopyTest {
                 .hasMessageContaining("kepler mirror restore");
         assertThat(two.keys(Outcome.EXTRA)).containsExactly("a");
         assertThat(two.keys(Outcome.DIFFERENT)).containsExactly("b");
-        former.beforeChanges(2);
+        former.beforeChanges(List.of());
 
         restore();
         two.copyOf(restored.name()).adopt(false, two.findings::add);
         MirrorDelivery mirror = two.begin(restored, MirrorOptions.defaults(), two.site, 2);
         assertThat(deliver(mirror, "a", "b")).isZero();
         assertThat(deliver(mirror, "c")).isEqualTo(5);
-        assertThatThrownBy(() -> former.beforeChanges(2)).isInstanceOf(OperatorNeededException.class);
+        assertThatThrownBy(() -> former.beforeChanges(List.of())).isInstanceOf(OperatorNeededException.class);
     }
 
     @Test

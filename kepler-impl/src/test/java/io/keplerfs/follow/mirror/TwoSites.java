@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /** A source bucket and the bucket of its mirror, on one node in memory. The test takes the place of the follower. */
 final class TwoSites {
@@ -121,7 +122,9 @@ final class TwoSites {
 
     /** Delivers one page, and returns the bytes that were sent. */
     static long deliver(MirrorDelivery mirror, String... keys) throws IOException {
-        mirror.beforeChanges(keys.length);
+        mirror.beforeChanges(Stream.of(keys)
+                .map(key -> new Change(key, VersionId.NONE, false, ""))
+                .toList());
         long bytes = 0;
         for (String key : keys) {
             bytes += mirror.deliver(new Change(key, VersionId.NONE, false, ""));

@@ -15,6 +15,8 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
+import io.keplerfs.follow.feed.FollowerState;
+import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.s3.ProviderMock.Cloud;
 import io.keplerfs.values.Target;
 import java.io.IOException;
@@ -74,13 +76,20 @@ class S3BackupTest {
         await().atMost(PATIENCE).until(() -> mirrors().list().get(0).lag().isPresent());
     }
 
-    private void put(String key, int changes) throws IOException {
+    private void put(String key) throws IOException {
         docs.put(key, key.getBytes(UTF_8));
-        awaitChanges(changes);
+        awaitDelivery();
     }
 
-    private void awaitChanges(int count) {
-        await().atMost(PATIENCE).until(() -> mirrors().list().get(0).changes() >= count);
+    /** Returns when the mirror has stored a cursor behind all writes so far. */
+    private void awaitDelivery() {
+        long nowMillis = System.currentTimeMillis();
+        Bucket system = node.cluster().bucket(SystemBucket.NAME);
+        await().atMost(PATIENCE)
+                .until(() -> FollowerState.fromBytes(system.get(SystemBucket.state("offsite", "docs")))
+                        .flatMap(FollowerState::completeMillis)
+                        .filter(millis -> millis > nowMillis)
+                        .isPresent());
     }
 
     private MirrorCopy.Report restore(RestoreOptions options) throws IOException {
@@ -105,10 +114,10 @@ class S3BackupTest {
     void aNewFileCostsItsPutAndAShareOfItsPage(Cloud provider) throws IOException {
         start(provider);
         mirror();
-        put("first", 1);
+        put("first");
 
         server.requests.clear();
-        put("deep/in/folders/lone", 2);
+        put("deep/in/folders/lone");
         assertThat(requestsForChanges())
                 .hasSize(2)
                 .allMatch(request -> request.method().equals("PUT"));
@@ -118,7 +127,7 @@ class S3BackupTest {
                         .mapToObj(number -> docs.putAsync("folder-" + number + "/file", new byte[1]))
                         .toArray(CompletableFuture<?>[]::new))
                 .join();
-        awaitChanges(62);
+        awaitDelivery();
         assertThat(requestsForChanges()).hasSizeBetween(61, 120);
     }
 
@@ -143,10 +152,10 @@ class S3BackupTest {
     void aFileAndAFolderWithOneNameStillGetDifferentObjects() throws IOException {
         start(Cloud.R2);
         mirror();
-        put("a", 1);
-        put("a/b", 2);
-        put("c/d", 3);
-        put("c", 4);
+        put("a");
+        put("a/b");
+        put("c/d");
+        put("c");
 
         assertThat(server.requests)
                 .filteredOn(request ->
@@ -161,8 +170,8 @@ class S3BackupTest {
     void aRestoreNamesWhatTheProviderHasLost(Cloud provider) throws Exception {
         start(provider);
         mirror();
-        put("kept", 1);
-        put("lost", 2);
+        put("kept");
+        put("lost");
         assertThat(restore(RestoreOptions.defaults().withMaxAge(Duration.ofHours(1)))
                         .counts())
                 .isEqualTo(Map.of(RESTORED, 2L));
@@ -184,7 +193,7 @@ class S3BackupTest {
         start(Cloud.R2);
         server.denies = request -> request.name().startsWith(".kepler/index/");
         mirror();
-        put("a", 1);
+        put("a");
 
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(mirrors().list().get(0).problem())

@@ -499,8 +499,8 @@ final class MirrorSimulation implements FaultySite.Faults {
         }
 
         @Override
-        public void beforeChanges(int count) throws IOException {
-            watch(() -> mirror.beforeChanges(count));
+        public void beforeChanges(List<Change> changes) throws IOException {
+            watch(() -> mirror.beforeChanges(changes));
         }
 
         @Override

@@ -11,10 +11,20 @@ import io.keplerfs.base.wire.StrictJson;
  */
 public record IndexLine(String key, String identity, long step) {
     private static final String DELETED = "-";
+    private static final String LEAVING = "!";
     private static final String REFUSED = "?";
 
     public static IndexLine deleted(String key) {
         return new IndexLine(key, DELETED, 0);
+    }
+
+    /** The mirror is about to delete the copy, so the target may have it or not. */
+    static IndexLine leaving(String key) {
+        return new IndexLine(key, LEAVING, 0);
+    }
+
+    public boolean isLeaving() {
+        return identity.equals(LEAVING);
     }
 
     /** The file exists, and its current version has not reached the target. */

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /** Finds the index that a restore goes by. Each call is empty if the target has no index that is whole. */
 public record IndexSearch(IndexObjects objects) {
@@ -43,36 +42,17 @@ public record IndexSearch(IndexObjects objects) {
     /** The index as the target had it at this time, by its own clock. */
     public Optional<IndexTable> at(Instant time) throws IOException {
         NavigableMap<String, IndexObjects.Version> heads = new TreeMap<>();
-        MergedLines.Parts parts = partsBeside(version -> {
-            if (!version.arrivedAt().isAfter(time)) {
+        Map<String, Optional<String>> parts = new HashMap<>();
+        objects.eachVersion(version -> {
+            if (IndexFormat.headNumber(version.name()) == 0) {
+                // A part never changes, so any version of it will do.
+                parts.putIfAbsent(version.name(), version.id());
+            } else if (!version.arrivedAt().isAfter(time)) {
                 heads.putIfAbsent(version.name(), version);
             }
         });
-        return firstWhole(heads.descendingMap().values(), parts);
-    }
-
-    /** The first index that the target got after this time. */
-    public Optional<IndexTable> firstAfter(Instant time) throws IOException {
-        NavigableMap<String, IndexObjects.Version> heads = new TreeMap<>();
-        MergedLines.Parts parts = partsBeside(version -> {
-            if (version.arrivedAt().isAfter(time)) {
-                heads.put(version.name(), version);
-            }
-        });
-        return firstWhole(heads.values(), parts);
-    }
-
-    /** Lists the versions, and tells those of heads. A part never changes, so any version of it will do. */
-    private MergedLines.Parts partsBeside(Consumer<IndexObjects.Version> heads) throws IOException {
-        Map<String, Optional<String>> parts = new HashMap<>();
-        objects.eachVersion(version -> {
-            if (IndexFormat.headNumber(version.name()) > 0) {
-                heads.accept(version);
-            } else {
-                parts.putIfAbsent(version.name(), version.id());
-            }
-        });
-        return name -> objects.get(name, parts.getOrDefault(name, Optional.empty()));
+        return firstWhole(
+                heads.descendingMap().values(), name -> objects.get(name, parts.getOrDefault(name, Optional.empty())));
     }
 
     private Optional<IndexTable> firstWhole(Collection<IndexObjects.Version> heads, MergedLines.Parts parts)

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.keplerfs.spi.RegisterKey;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the index of one target, for as long as its node holds the lease. Only {@link #add} runs on several threads. After an
+ * Writes the index of one target, for as long as its node holds the lease. Only {@link #add} and {@link #announceDeletes} run on several threads. After an
  * {@link IndexException} that is no loss, a call may be repeated.
  *
  * <p>A commit is one write of the head. Lines that no longer fit there become a run, and runs are merged. Each holder of the lease
@@ -33,8 +34,11 @@ public final class IndexWriter {
 
     private final Map<String, IndexLine> unwritten = new ConcurrentHashMap<>();
 
+    /** The keys whose delete was announced, and that have no later line. */
+    private final Set<String> announced = ConcurrentHashMap.newKeySet();
+
     /** As the target has it. */
-    private IndexHead head = new IndexHead("", 0, Coverage.NONE, List.of(), List.of());
+    private volatile IndexHead head = new IndexHead("", 0, Coverage.NONE, List.of(), List.of());
 
     /** The last head that was whole, and its name. It serves restores until this index is whole. */
     private IndexHead whole = head;
@@ -90,12 +94,29 @@ public final class IndexWriter {
     public void restart(String id) {
         head = new IndexHead(id, 0, Coverage.NONE, List.of(), List.of());
         unwritten.clear();
+        announced.clear();
         merge = null;
         number = 0;
     }
 
     public void add(IndexLine line) {
+        announced.remove(line.key());
         unwritten.put(line.key(), line);
+    }
+
+    /** Returns when the target has a line that excuses the absence of each of these copies. Threads share their commits. */
+    public void announceDeletes(IndexObjects objects, List<String> keys) throws IOException {
+        List<String> fresh =
+                keys.stream().filter(key -> !announced.contains(key)).toList();
+        if (!fresh.isEmpty()) {
+            fresh.forEach(key -> add(IndexLine.leaving(key)));
+            synchronized (this) {
+                if (fresh.stream().anyMatch(unwritten::containsKey)) {
+                    commit(objects, head.coverage());
+                }
+            }
+            announced.addAll(fresh);
+        }
     }
 
     public int unwrittenLines() {
@@ -117,9 +138,10 @@ public final class IndexWriter {
 
     /** Makes the lines that were added durable. */
     public void commit(IndexObjects objects, Coverage coverage) throws IOException {
+        Map<String, IndexLine> added = new HashMap<>(unwritten);
         Map<String, IndexLine> byKey = new TreeMap<>(RegisterKey::compareKeys);
         head.lines().forEach(line -> byKey.put(line.key(), line));
-        byKey.putAll(unwritten);
+        byKey.putAll(added);
         List<IndexLine> lines = List.copyOf(byKey.values());
         List<IndexHead.Run> runs = new ArrayList<>(head.runs());
         if (lines.size() > HEAD_LINES) {
@@ -127,7 +149,7 @@ public final class IndexWriter {
             lines = List.of();
         }
         write(objects, new IndexHead(head.id(), head.serial() + 1, coverage, runs, lines));
-        unwritten.clear();
+        added.forEach(unwritten::remove);
     }
 
     private IndexHead.Run writeRun(IndexObjects objects, List<IndexLine> lines) throws IOException {
