@@ -152,7 +152,9 @@ public final class ErrorReport
 
     private static String advice(CommandLine command, Throwable failure) {
         if (failure instanceof FolderException) {
-            return "'kepler sync' sends only what is missing.";
+            return List.of("put", "get", "cp").contains(command.getCommandName())
+                    ? "'kepler sync' sends only what is missing."
+                    : "";
         } else if (failure instanceof ForbiddenException forbidden && forbidden.isQuotaExceeded()) {
             return "'kepler buckets' shows the usage and the quota of each bucket.";
         } else if (failure instanceof ForbiddenException) {
