@@ -100,19 +100,26 @@ final class ClaimGuard {
         }
     }
 
-    /** A backup that was made without an index needs one from the time on at which it has got it. A new one needs it at once. */
     private MirrorClaim.Coverage coverageWith(boolean hasPassedAllFiles, boolean hasFailedKeys, boolean hasIndex) {
         MirrorClaim.Coverage told = coverage();
         long nowMillis = link.clock().wall().toEpochMilli();
-        boolean needsIndex = hasIndex
-                || (told.firstCompleteMillis() == 0 && node.keepsIndex().getAsBoolean());
         return hasPassedAllFiles
                 ? new MirrorClaim.Coverage(
                         true,
                         told.firstCompleteMillis() > 0 ? told.firstCompleteMillis() : nowMillis,
                         hasFailedKeys,
-                        told.indexSinceMillis() == 0 && needsIndex ? nowMillis : told.indexSinceMillis())
+                        indexSince(told, hasIndex, nowMillis))
                 : told;
+    }
+
+    /** A backup that was made without an index needs one from the time on at which it has got it. A new one needs it at once. */
+    private long indexSince(MirrorClaim.Coverage told, boolean hasIndex, long nowMillis) {
+        if (!node.keepsIndex().getAsBoolean()) {
+            return 0;
+        } else if (told.indexSinceMillis() == 0 && (hasIndex || told.firstCompleteMillis() == 0)) {
+            return nowMillis;
+        }
+        return told.indexSinceMillis();
     }
 
     private MirrorClaim.Coverage coverage() {

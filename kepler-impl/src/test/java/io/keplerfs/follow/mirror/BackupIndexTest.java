@@ -323,6 +323,18 @@ class BackupIndexTest {
     }
 
     @Test
+    void anIndexThatAClusterOfLevelTwoHasLeftBehindDoesNotCount() throws IOException {
+        write("a", "b");
+        two.keepsIndex = false;
+        two.copyOf(two.source.name()).adopt(false, found -> {});
+        takeOver();
+        two.source.delete("a");
+        page("a");
+
+        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 1L), 1));
+    }
+
+    @Test
     void filesArriveWhileTheTargetRefusesTheIndexAndNoLineIsLost() throws IOException {
         write("a");
         hook = (method, arguments) -> {
