@@ -29,7 +29,7 @@ record FolderScene(Path directory, Bucket bucket) {
             "docs/a.txt",
             "docs/keep.tmp",
             "docs/cache/y.jpg",
-            "docs/deep/z.md");
+            "docs/deep/z.html");
 
     private static final List<String> TARGET =
             List.of("a.txt", "old.txt", "old.tmp", "cache/old.bin", "docs/a.txt", "gone/old.jpg");

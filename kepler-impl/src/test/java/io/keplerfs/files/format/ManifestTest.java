@@ -136,8 +136,8 @@ class ManifestTest {
                 }
             }
         }
-        assertThatThrownBy(() -> Manifest.of(value(new byte[] {4}, false)))
+        assertThatThrownBy(() -> Manifest.of(value(new byte[] {5}, false)))
                 .isInstanceOf(MalformedMessageException.class)
-                .hasMessageContaining("format 4");
+                .hasMessageContaining("format 5");
     }
 }
