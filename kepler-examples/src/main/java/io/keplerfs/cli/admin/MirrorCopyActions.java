@@ -76,6 +76,9 @@ final class MirrorCopyActions {
 
     private long lines;
 
+    /** Harmless findings are counted apart, so that they hide no lost file. */
+    private long laterLines;
+
     /** The findings that are of the whole backup, and of no file. */
     private long gaps;
 
@@ -176,14 +179,15 @@ final class MirrorCopyActions {
         if (finding.outcome() == MirrorCopy.Outcome.RESTORED) {
             output.changes().add("restored " + finding.key());
         }
-        if (!finding.outcome().needsALook() && finding.outcome() != MirrorCopy.Outcome.LATER) {
+        boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
+        if (!finding.outcome().needsALook() && !isLater) {
             return;
         } else if (!output.json()
                 && finding.key().equals(".kepler/claim")
                 && finding.detail().startsWith("the backup ")) {
             gaps++;
             output.line(finding.detail());
-        } else if (output.json() || ++lines <= MOST_LINES) {
+        } else if (output.json() || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {
             output.result(
                     () -> word(finding.outcome()) + " " + Visible.name(finding.key() + ": " + finding.detail()), () -> {
                         JsonObject json = new JsonObject();
@@ -192,7 +196,7 @@ final class MirrorCopyActions {
                         json.addProperty("detail", finding.detail());
                         return json;
                     });
-        } else if (lines == MOST_LINES + 1) {
+        } else if ((isLater ? laterLines : lines) == MOST_LINES + 1) {
             output.line("and more. --json lists all");
         }
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -22,6 +23,8 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +58,49 @@ class MirrorCopyActionsTest {
             assertThat(terminal.run("mirror", "verify", "photos", "offsite", targets, "--url", url)
                             .err())
                     .contains("KEPLER_URL");
+        }
+    }
+
+    @Test
+    void manyLaterFilesDoNotHideALostOne(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            offsite.cluster()
+                    .createBucket("photos", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            Bucket copies = offsite.cluster().bucket("photos");
+            Path file = Files.writeString(
+                    folder.resolve("targets.json"),
+                    "{\"offsite\": {\"kind\": \"kepler\", \"url\": \""
+                            + offsite.httpUri().orElseThrow() + "\"}}");
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                node.cluster().createBucket("photos").put("lost", new byte[] {1});
+                Mirrors mirrors = ClusterAdmin.of(node.cluster()).mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+                Instant then = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+                await().until(() -> Instant.now().isAfter(then.plusSeconds(1)));
+                mirrors.pause("photos", "offsite");
+                for (int number = 0; number < 110; number++) {
+                    copies.put("later-" + number, new byte[0]);
+                }
+                copies.versions()
+                        .delete("lost", copies.find("lost").orElseThrow().version(), DeleteOptions.defaults());
+
+                var restored = new Terminal()
+                        .calling(node)
+                        .run(
+                                "mirror",
+                                "restore",
+                                "offsite",
+                                "drill",
+                                "--target-bucket=photos",
+                                "--to=" + then,
+                                "--targets=" + file);
+
+                assertThat(restored.out()).contains("missing lost: beyond retention", "110 later, 1 missing");
+                assertThat(restored.exitCode()).isEqualTo(ExitCode.FAILED.code());
+            }
         }
     }
 

@@ -37,7 +37,11 @@ final class BackupProof implements AutoCloseable {
     /** Reads the index, and records the first reason why the site may lack files. */
     void load(Optional<MirrorClaim.Coverage> claimed) throws IOException {
         Optional<String> ofIndex = loadIndex(claimed);
-        claimed.flatMap(this::gapIn).or(() -> ofIndex).ifPresent(this::recordGap);
+        // The claim is that of today, and an index of that time knows better.
+        claimed.filter(coverage -> time.isEmpty() || index.isEmpty())
+                .flatMap(this::gapIn)
+                .or(() -> ofIndex)
+                .ifPresent(this::recordGap);
     }
 
     /** Returns what is wrong with the index. The claim was read before, so an index that it promises has been written. */

@@ -431,6 +431,18 @@ class BackupIndexTest {
     }
 
     @Test
+    void theIndexOfATimeProvesItAlsoIfTheClaimWasMadeAnew() throws IOException {
+        write("a");
+        Instant then = moment();
+        two.copies.delete(SiteKeys.CLAIM);
+        two.copyOf(two.source.name()).adopt(false, found -> {});
+        takeOver();
+        page("a");
+
+        assertThat(two.restore(newName(), CURRENT.withTime(then)).counts()).isEqualTo(Map.of(RESTORED, 1L));
+    }
+
+    @Test
     void aTimeBetweenADeleteAndItsIndexIsInOrderAndADeleteByOthersIsNot() throws IOException {
         write("a", "b");
         two.source.delete("a");
