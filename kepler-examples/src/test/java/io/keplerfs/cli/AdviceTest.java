@@ -59,10 +59,17 @@ class AdviceTest {
     private LocalCluster nodes;
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs");
     private final Queue<String> log = new ConcurrentLinkedQueue<>();
+
+    /** Of the node that gets the commands. Another node may give its advice before this one has heard the cause. */
+    private final Queue<String> logOfNodeA = new ConcurrentLinkedQueue<>();
+
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
             log.add(event.getFormattedMessage());
+            if (event.getThreadName().startsWith("kepler-node-a-")) {
+                logOfNodeA.add(event.getFormattedMessage());
+            }
         }
     };
 
@@ -291,7 +298,7 @@ class AdviceTest {
             putAndAwaitEvent("before.jpg", events);
             putBack(List.of("node-b", "node-c"), hooked);
 
-            follow("force-view --survivors", this::logged);
+            follow("force-view --survivors", () -> String.join("\n", logOfNodeA));
             assertHealthyWithFile("node-b");
             follow("webhook resume", () -> printed("webhook list").replace("' with '--from now'", " --from now'"));
 
