@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
@@ -38,9 +37,8 @@ final class ClaimGuard {
     private volatile Optional<Found> found = Optional.empty();
     private volatile MirrorRuns runs = MirrorRuns.NONE;
 
-    /** Whether the claim was read for the present step. */
-    @GuardedBy("this")
-    private boolean isChecked = true;
+    /** Whether the claim was read for the present step. Only a page with one change skips that, so one thread makes up for it. */
+    private volatile boolean isChecked = true;
 
     private record Found(Site.Entry entry, MirrorClaim claim) {}
 
@@ -80,13 +78,13 @@ final class ClaimGuard {
         }
     }
 
-    synchronized void check() throws IOException {
+    void check() throws IOException {
         requireClaim();
         requireCurrent(stored.read());
         isChecked = true;
     }
 
-    private synchronized void checkIfSkipped() throws IOException {
+    private void checkIfSkipped() throws IOException {
         if (!isChecked) {
             check();
         }
@@ -150,9 +148,7 @@ final class ClaimGuard {
             advance();
             return;
         }
-        synchronized (this) {
-            isChecked = false;
-        }
+        isChecked = false;
     }
 
     MirrorMark mark() {
@@ -185,9 +181,7 @@ final class ClaimGuard {
     private void takeStep() throws IOException {
         requireClaim();
         storeStep();
-        synchronized (this) {
-            isChecked = true;
-        }
+        isChecked = true;
     }
 
     private void storeStep() throws IOException {

@@ -9,6 +9,7 @@ import io.keplerfs.follow.mirror.index.IndexObjects;
 import io.keplerfs.follow.mirror.index.IndexWriter;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -140,13 +141,22 @@ final class IndexUpkeep {
     void announceDeletes(Means means, List<String> keys) throws IOException {
         if (isWhole() && problem.isEmpty()) {
             try {
-                writer.announceDeletes(means.objects, keys);
+                writer.announceDeletes(means.objects, keys, this::pause);
             } catch (IndexException failure) {
                 log.debug(
                         "target {} gets a delete before its index",
                         link.target().name(),
                         failure);
             }
+        }
+    }
+
+    private void pause() throws InterruptedIOException {
+        try {
+            link.clock().pause(Duration.ofMillis(5));
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted before a delete");
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,12 @@ public final class IndexWriter {
 
     private static final int MERGE_STEPS = 4;
 
+    /** A short wait by the clock of the follower. Unlike that for a monitor, an interrupt ends it. */
+    public interface Pause {
+        void run() throws IOException;
+    }
+
+    private final AtomicBoolean isAnnouncing = new AtomicBoolean();
     private final Map<String, IndexLine> unwritten = new ConcurrentHashMap<>();
 
     /** The keys whose delete was announced, and that have no later line. */
@@ -104,19 +111,27 @@ public final class IndexWriter {
         unwritten.put(line.key(), line);
     }
 
-    /** Returns when the target has a line that excuses the absence of each of these copies. Threads share their commits. */
-    public void announceDeletes(IndexObjects objects, List<String> keys) throws IOException {
+    /**
+     * Returns when the target has a line that excuses the absence of each of these copies. Threads share their commits.
+     *
+     * @param wait runs while another thread commits
+     */
+    public void announceDeletes(IndexObjects objects, List<String> keys, Pause wait) throws IOException {
         List<String> fresh =
                 keys.stream().filter(key -> !announced.contains(key)).toList();
-        if (!fresh.isEmpty()) {
-            fresh.forEach(key -> add(IndexLine.leaving(key)));
-            synchronized (this) {
-                if (fresh.stream().anyMatch(unwritten::containsKey)) {
+        fresh.forEach(key -> add(IndexLine.leaving(key)));
+        while (fresh.stream().anyMatch(unwritten::containsKey)) {
+            if (isAnnouncing.compareAndSet(false, true)) {
+                try {
                     commit(objects, head.coverage());
+                } finally {
+                    isAnnouncing.set(false);
                 }
+            } else {
+                wait.run();
             }
-            announced.addAll(fresh);
         }
+        announced.addAll(fresh);
     }
 
     public int unwrittenLines() {
