@@ -204,18 +204,12 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
             }
         }
 
-        /** These two defaults could lose or open files. A node that has run with them loses nothing when it starts again. */
+        /** This default could lose files. A node that has run with it loses nothing when it starts again. */
         private void checkEmpty() {
             boolean hasRun = (values.containsKey(Settings.LABEL) || values.containsKey(Settings.DATA_DIRECTORY))
                     && StoredLabel.in(Settings.DATA_DIRECTORY.get(values)).isPresent();
             if (!hasRun && empty.contains(Settings.DATA_DIRECTORY)) {
                 problems.add("DATA_DIR is set but empty. Name a directory, or unset it to use ./data/$NODE_ID");
-            }
-            boolean isOpenOnPurpose = Settings.INSECURE_NETWORK.get(values)
-                    || given.stream().anyMatch(setting -> setting.variable().equals("HTTP_AUTH"));
-            if (!hasRun && !isOpenOnPurpose && empty.contains(Settings.CLUSTER_SECRETS)) {
-                problems.add(
-                        "CLUSTER_SECRET is set but empty, so every caller could read and delete files. Give a secret, or unset it");
             }
         }
 

@@ -24,7 +24,6 @@ class MissingValuesTest {
             DATA_DIR           | ''                    | DATA_DIR is set but empty
             DATA_DIR           | /srv/${app.home}      | no shell has replaced
             DATA_DIR           | ${DATA:-x}            | no shell has replaced
-            CLUSTER_SECRET     | ''                    | CLUSTER_SECRET is set but empty
             """)
     void aNewNodeRefusesIt(String name, String value, String why) {
         assertThatThrownBy(() -> NodeSettings.read(Map.of("NODE_ID", "never-started", name, value), Map.of()))
