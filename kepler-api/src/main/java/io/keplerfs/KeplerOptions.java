@@ -16,6 +16,7 @@ import io.keplerfs.values.Secrets;
 import io.keplerfs.values.Target;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +127,21 @@ public final class KeplerOptions {
         return Settings.ADVERTISE_HOST.get(settings);
     }
 
+    /** See {@link Builder#advertiseHttpPort}. */
+    public int advertiseHttpPort() {
+        return Settings.ADVERTISE_HTTP_PORT.get(settings);
+    }
+
+    /** See {@link Builder#advertiseGossipPort}. */
+    public int advertiseGossipPort() {
+        return Settings.ADVERTISE_GOSSIP_PORT.get(settings);
+    }
+
+    /** See {@link Builder#advertiseTransferPort}. */
+    public int advertiseTransferPort() {
+        return Settings.ADVERTISE_TRANSFER_PORT.get(settings);
+    }
+
     /** See {@link Builder#httpPort}. */
     public int httpPort() {
         return Settings.HTTP_PORT.get(settings);
@@ -184,6 +200,11 @@ public final class KeplerOptions {
     /** See {@link Builder#weight}. */
     public int weight() {
         return Settings.WEIGHT.get(settings);
+    }
+
+    /** See {@link Builder#ownsData}. */
+    public boolean ownsData() {
+        return Settings.OWNS_DATA.get(settings);
     }
 
     /** The secret that the node uses. See {@link Builder#clusterSecret}. */
@@ -301,6 +322,27 @@ public final class KeplerOptions {
         return Optional.ofNullable(values.store);
     }
 
+    /** See {@link Builder#openStore}. Also present for {@link Builder#store(Supplier)}, and empty for the built-in store. */
+    public Optional<Store.Factory> storeFactory() {
+        return store().<Store.Factory>map(supplier -> local -> supplier.get())
+                .or(() -> Optional.ofNullable(values.storeFactory));
+    }
+
+    /** See {@link Builder#wrapStore}. The innermost comes first. */
+    public List<UnaryOperator<Store>> storeWrappers() {
+        return List.copyOf(values.storeWrappers);
+    }
+
+    /** See {@link Builder#wrapTransport}. The innermost comes first. */
+    public List<UnaryOperator<Transport>> transportWrappers() {
+        return List.copyOf(values.transportWrappers);
+    }
+
+    /** See {@link Builder#wrapMembership}. The innermost comes first. */
+    public List<UnaryOperator<Membership>> membershipWrappers() {
+        return List.copyOf(values.membershipWrappers);
+    }
+
     /** See {@link Builder#callbackExecutor}. */
     public Optional<Executor> callbackExecutor() {
         return Optional.ofNullable(values.callbackExecutor);
@@ -328,6 +370,10 @@ public final class KeplerOptions {
         private @Nullable Supplier<? extends Transport> transport;
         private @Nullable Supplier<? extends Membership> membership;
         private @Nullable Supplier<? extends Store> store;
+        private Store.@Nullable Factory storeFactory;
+        private final List<UnaryOperator<Store>> storeWrappers = new ArrayList<>();
+        private final List<UnaryOperator<Transport>> transportWrappers = new ArrayList<>();
+        private final List<UnaryOperator<Membership>> membershipWrappers = new ArrayList<>();
         private @Nullable Executor callbackExecutor;
 
         private Builder() {}
@@ -397,6 +443,21 @@ public final class KeplerOptions {
          */
         public Builder advertiseHost(String value) {
             return set(Settings.ADVERTISE_HOST, value);
+        }
+
+        /** Sets the port that clients use, if it is mapped to the {@link #httpPort}. Default 0, which is that port itself. */
+        public Builder advertiseHttpPort(int value) {
+            return set(Settings.ADVERTISE_HTTP_PORT, value);
+        }
+
+        /** Sets the port that other nodes use, if it is mapped to the {@link #gossipPort}. Default 0, which is that port itself. */
+        public Builder advertiseGossipPort(int value) {
+            return set(Settings.ADVERTISE_GOSSIP_PORT, value);
+        }
+
+        /** Sets the port that other nodes use, if it is mapped to the {@link #transferPort}. Default 0, which is that port itself. */
+        public Builder advertiseTransferPort(int value) {
+            return set(Settings.ADVERTISE_TRANSFER_PORT, value);
         }
 
         /**
@@ -496,6 +557,15 @@ public final class KeplerOptions {
         /** Sets the share of data that the node gets relative to others, 1 to 100. Default 1. */
         public Builder weight(int value) {
             return set(Settings.WEIGHT, value);
+        }
+
+        /**
+         * With false, the node serves all calls but stores no replica, for instances that scale up and down. Its start and its end
+         * move no data, and it counts in no quorum. It needs {@link #seeds}, since it never bootstraps a cluster. It makes {@code fast}
+         * writes as {@code quorum} writes, so its data directory may be thrown away. Default true.
+         */
+        public Builder ownsData(boolean value) {
+            return set(Settings.OWNS_DATA, value);
         }
 
         /**
@@ -637,6 +707,7 @@ public final class KeplerOptions {
         /** Replaces the disk. Each start of a node makes one store, and closes it at the end. */
         public Builder store(Supplier<? extends Store> value) {
             store = value;
+            storeFactory = null;
             return this;
         }
 
@@ -644,6 +715,34 @@ public final class KeplerOptions {
         @Deprecated
         public Builder store(Store value) {
             return store(() -> value);
+        }
+
+        /** As {@link #store(Supplier)}, for a store that uses the clock, the data directory or the threads of the node. */
+        public Builder openStore(Store.Factory value) {
+            storeFactory = Objects.requireNonNull(value, "factory");
+            store = null;
+            return this;
+        }
+
+        /**
+         * Puts a wrapper around the store, usually a {@link io.keplerfs.spi.ForwardingStore}. The function runs at each start of a
+         * node, which keeps all its features and closes the wrapper at the end. A further wrapper goes around the earlier ones.
+         */
+        public Builder wrapStore(UnaryOperator<Store> wrapper) {
+            storeWrappers.add(Objects.requireNonNull(wrapper, "wrapper"));
+            return this;
+        }
+
+        /** As {@link #wrapStore}, for the transport. See {@link io.keplerfs.spi.ForwardingTransport}. */
+        public Builder wrapTransport(UnaryOperator<Transport> wrapper) {
+            transportWrappers.add(Objects.requireNonNull(wrapper, "wrapper"));
+            return this;
+        }
+
+        /** As {@link #wrapStore}, for the membership. See {@link io.keplerfs.spi.ForwardingMembership}. */
+        public Builder wrapMembership(UnaryOperator<Membership> wrapper) {
+            membershipWrappers.add(Objects.requireNonNull(wrapper, "wrapper"));
+            return this;
         }
 
         /**
@@ -691,6 +790,10 @@ public final class KeplerOptions {
             copy.transport = transport;
             copy.membership = membership;
             copy.store = store;
+            copy.storeFactory = storeFactory;
+            copy.storeWrappers.addAll(storeWrappers);
+            copy.transportWrappers.addAll(transportWrappers);
+            copy.membershipWrappers.addAll(membershipWrappers);
             copy.callbackExecutor = callbackExecutor;
             return copy;
         }

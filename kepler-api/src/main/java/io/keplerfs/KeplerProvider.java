@@ -1,5 +1,8 @@
 package io.keplerfs;
 
+import io.keplerfs.spi.Membership;
+import io.keplerfs.spi.Store;
+import io.keplerfs.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -32,4 +35,19 @@ public interface KeplerProvider {
 
     /** See {@link InMemoryNetwork#create}. */
     InMemoryNetwork inMemoryNetwork();
+
+    /** See {@link BuiltIns#store}. */
+    default Store diskStore(Store.Local local) throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " has no built-in store");
+    }
+
+    /** See {@link BuiltIns#transport}. */
+    default Transport tcpTransport() {
+        throw new UnsupportedOperationException(getClass().getName() + " has no built-in transport");
+    }
+
+    /** See {@link BuiltIns#membership}. */
+    default Membership gossipMembership() {
+        throw new UnsupportedOperationException(getClass().getName() + " has no built-in membership");
+    }
 }

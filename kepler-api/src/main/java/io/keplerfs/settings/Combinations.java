@@ -44,7 +44,8 @@ public record Combinations(Map<Setting<?>, Object> values) {
     }
 
     private int portOfSeeds() {
-        int own = Settings.GOSSIP_PORT.get(values);
+        int advertised = Settings.ADVERTISE_GOSSIP_PORT.get(values);
+        int own = advertised == 0 ? Settings.GOSSIP_PORT.get(values) : advertised;
         return own == 0 ? Settings.GOSSIP_PORT.get(Map.of()) : own;
     }
 

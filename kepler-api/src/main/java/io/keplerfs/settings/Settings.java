@@ -118,6 +118,12 @@ public final class Settings {
     public static final Setting<String> ADVERTISE_HOST = declare("advertise-host", HOST, null)
             .byDefault("bind host", BIND_HOST::get)
             .means("Host that other nodes and clients use. For 0.0.0.0 or ::, the address on the default route");
+    public static final Setting<Integer> ADVERTISE_HTTP_PORT = declare("advertise-http-port", PORT, 0)
+            .means("HTTP port that clients use, if it is mapped. 0 is the port that the node listens on");
+    public static final Setting<Integer> ADVERTISE_GOSSIP_PORT = declare("advertise-gossip-port", PORT, 0)
+            .means("Gossip port that other nodes use, if it is mapped. 0 is the port that the node listens on");
+    public static final Setting<Integer> ADVERTISE_TRANSFER_PORT = declare("advertise-transfer-port", PORT, 0)
+            .means("Transfer port that other nodes use, if it is mapped. 0 is the port that the node listens on");
 
     public static final Setting<S3Options> S3 = group("s3", S3Options.DEFAULT);
     public static final Setting<Integer> S3_PORT = declare("s3.port", PORT_OF_S3, S3Options.DEFAULT.port())
@@ -150,6 +156,8 @@ public final class Settings {
             .means("Failure zone, such as a rack or data centre. Replicas are spread over zones first");
     public static final Setting<Integer> WEIGHT =
             declare("weight", number(1, 100), 1).means("Share of data relative to other nodes, 1 to 100");
+    public static final Setting<Boolean> OWNS_DATA = declare("owns-data", BOOLEAN, true)
+            .means("Whether the node stores replicas. If not, it serves all calls, and may come and go at any time");
     public static final Setting<List<String>> CLUSTER_SECRETS = declare(
                     "cluster-secrets", "CLUSTER_SECRET", SECRETS, List.of())
             .means(

@@ -41,6 +41,9 @@ public interface Membership extends AutoCloseable {
     /**
      * What this node knows of each address of the seeds. A name has one entry for each of its addresses, and one if it cannot
      * be resolved. This node is an entry like any other.
+     *
+     * <p>A membership that finds nodes by itself, as in a registry, lists these. A node without configured seeds then bootstraps
+     * one cluster together with them. If it lists no other node when {@link #start} returns, this node bootstraps its own.
      */
     List<Seed> seeds();
 

@@ -5,7 +5,9 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.VersionId;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +16,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Thread-safe. Every method returns at once. Futures complete on threads of the store, which must not be
  * blocked for long.
  *
- * <p><b>Time.</b> The store records when rows changed, in milliseconds since 1970, by a clock that never jumps. The node compares
+ * <p><b>Time.</b> The store records when rows changed, in milliseconds since 1970, by {@link Local#clusterMillis}. The node compares
  * these times with its own.
  *
  * <p><b>Durability.</b> When the future of {@link #write} or {@link #writeChunk} completes, its effect survives a power cut.
@@ -205,6 +209,29 @@ public interface Store extends AutoCloseable {
     /** Finishes running work, then releases the disk. Idempotent. */
     @Override
     void close();
+
+    /** Opens the store at each start of a node. See {@link io.keplerfs.KeplerOptions.Builder#openStore}. */
+    @FunctionalInterface
+    interface Factory {
+        /**
+         * Runs on the thread that starts the node, and may block. The node closes the store.
+         *
+         * @throws IOException if the store cannot be opened. The start of the node fails with it
+         */
+        Store open(Local local) throws IOException;
+    }
+
+    /**
+     * What the node provides to its store.
+     *
+     * @param label name of the node
+     * @param directory the data directory of the options. It may not exist yet
+     * @param fsync false if the store need not survive a power cut
+     * @param threads creates every thread of the store: daemons, named after the node
+     * @param clusterMillis the clock for every time that the store records. It stands still while the whole cluster is stopped,
+     *     so it can be days behind the clock of the machine
+     */
+    record Local(String label, Path directory, boolean fsync, ThreadFactory threads, LongSupplier clusterMillis) {}
 
     /**
      * The use of a disk, and the limits as it fills up. New files are refused first, then copies for repair. The rest is

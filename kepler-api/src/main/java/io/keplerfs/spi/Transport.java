@@ -61,6 +61,14 @@ public interface Transport extends AutoCloseable {
      */
     void use(Keyring keys);
 
+    /**
+     * Whether calls are encrypted and cannot be replayed, given a cluster secret. If not, a node with a secret warns at its start
+     * that the network can read its files.
+     */
+    default boolean encrypts() {
+        return false;
+    }
+
     /** Fails every open call, refuses new ones, frees port and threads. Idempotent. */
     @Override
     void close();

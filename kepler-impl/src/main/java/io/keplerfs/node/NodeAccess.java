@@ -15,7 +15,6 @@ import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
-import io.keplerfs.text.UrlHost;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
@@ -91,12 +90,10 @@ final class NodeAccess implements SignedLink.Signer {
     }
 
     /** Called once, when the gateway has its port. */
-    void gatewayListens(URI address, RandomGenerator random, CloseStack closeStack) {
+    void gatewayListens(URI address, int boundPort, RandomGenerator random, CloseStack closeStack) {
         gateway = Optional.of(address);
         if (!hasSecret) {
-            writeAdminKey(
-                    AdminKey.create(UrlHost.of(address).map(UrlHost::port).orElse(address.getPort()), random),
-                    closeStack);
+            writeAdminKey(AdminKey.create(boundPort, random), closeStack);
         }
         if (!authenticator.isOpen()) {
             keepKeysFresh();
@@ -118,7 +115,8 @@ final class NodeAccess implements SignedLink.Signer {
     /** A node with a full disk still starts, so that its files can be read and deleted. */
     private void writeAdminKey(Credentials key, CloseStack closeStack) {
         try {
-            Path directory = options.store().isPresent() ? temporaryDirectory(closeStack) : options.dataDirectory();
+            Path directory =
+                    options.storeFactory().isPresent() ? temporaryDirectory(closeStack) : options.dataDirectory();
             Path file = directory.resolve(AdminKey.FILE).toAbsolutePath().normalize();
             closeStack.add(() -> Files.deleteIfExists(file));
             Files.deleteIfExists(file);

@@ -6,17 +6,24 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.KeplerProvider;
+import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.memory.MemoryNetwork;
 import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.backend.swim.SwimMembership;
+import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.RequiredLibraries;
+import io.keplerfs.spi.Membership;
+import io.keplerfs.spi.Store;
+import io.keplerfs.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 
 /** Starts nodes and connects clients for kepler-api. {@link java.util.ServiceLoader} finds this class. */
 public final class NodeProvider implements KeplerProvider {
@@ -41,6 +48,22 @@ public final class NodeProvider implements KeplerProvider {
                 threads.of("callback"),
                 System::nanoTime,
                 new SecureRandom());
+    }
+
+    @Override
+    public Store diskStore(Store.Local local) throws IOException {
+        RequiredLibraries.check();
+        return DiskStore.open(Backends.diskOptions(local, new SecureRandom()));
+    }
+
+    @Override
+    public Transport tcpTransport() {
+        return new TcpTransport(System::nanoTime, new SecureRandom(), Optional.empty());
+    }
+
+    @Override
+    public Membership gossipMembership() {
+        return new SwimMembership(System::nanoTime, new SecureRandom(), Optional.empty());
     }
 
     @Override

@@ -1,31 +1,20 @@
 package io.keplerfs.node;
 
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.SeedProvider;
 import io.keplerfs.TlsFiles;
-import io.keplerfs.backend.disk.DiskStore;
-import io.keplerfs.backend.disk.directory.DiskOptions;
-import io.keplerfs.backend.swim.SwimMembership;
-import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
-import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.register.value.HybridClock;
-import io.keplerfs.cluster.repair.TombstoneSweep;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.files.context.ApplicationCalls;
-import io.keplerfs.files.context.AsyncSemaphore;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.follow.FollowEnvironment;
 import io.keplerfs.follow.Followers;
@@ -39,7 +28,6 @@ import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.ThreadLoop;
 import io.keplerfs.node.jfr.FlightEvents;
-import io.keplerfs.node.salvage.RestoreDrill;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
@@ -53,7 +41,6 @@ import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Target;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,16 +50,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -91,23 +72,6 @@ final class NodeStartup {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
     /** Time for calls to fail after the network is closed. They pause at most half a second between two attempts. */
     private static final Duration FAIL_TIMEOUT = Duration.ofSeconds(3);
-    /** Time for worker threads to end. Hashing a chunk takes far less, and blocking calls were interrupted. */
-    private static final Duration WORKERS_TIMEOUT = Duration.ofSeconds(2);
-    /** Time for the store to finish its queued work. */
-    private static final Duration STORE_TIMEOUT = Duration.ofSeconds(20);
-    /** Chunk writes overlap. Eight writers reach three times the throughput of one (measured). */
-    private static final int DISK_WORKERS = 8;
-    /**
-     * Threads for streams of the application. There are more than uploads, because a thread is busy for a moment after its
-     * task.
-     */
-    private static final int MAX_BLOCKING = 96;
-    /** Uploads and reads may each fill an eighth of the heap with chunks. */
-    private static final int HEAP_SHARE = 8;
-    /** A listing may hold 16 MiB, and all of them an eighth of the heap. */
-    private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
-    /** Small reads that are on their way at the same time. Half of what another node accepts. */
-    private static final int SMALL_READS = 128;
 
     private static final Logger log = LoggerFactory.getLogger(NodeStartup.class);
 
@@ -116,7 +80,8 @@ final class NodeStartup {
     private final NodeThreads threads;
     private final FlightEvents flight;
     private final CallTimes callTimes;
-    private final Optional<SeedProvider> seedProvider;
+    private final NodeResources resources;
+    private final Backends backends;
     private final CloseStack closeStack = new CloseStack();
     private final Map<String, CertificateFiles> certificatesByPort = new TreeMap<>();
     private final SecureRandom random = new SecureRandom();
@@ -125,7 +90,8 @@ final class NodeStartup {
     private volatile @Nullable NodeParts built;
 
     /** What is open before the parts are built. */
-    private record Opened(NodeParts.Environment environment, ClusterSecrets secrets, NodeAccess access) {}
+    private record Opened(
+            NodeParts.Environment environment, ClusterSecrets secrets, NodeAccess access, Backups backups) {}
 
     NodeStartup(KeplerOptions options) {
         this(options, RetentionTimes.of(options.collectAfter(), options.trashRetention()));
@@ -138,17 +104,8 @@ final class NodeStartup {
         this.threads = new NodeThreads(options.label());
         this.flight = new FlightEvents(options.label());
         this.callTimes = new CallTimes(flight);
-        this.seedProvider = options.seedProvider().or(() -> registeredSeedProvider(options));
-        if (seedProvider.isPresent() && options.membership().isPresent()) {
-            throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
-        }
-    }
-
-    private static Optional<SeedProvider> registeredSeedProvider(KeplerOptions options) {
-        boolean needsSeeds = options.seeds().isEmpty()
-                && !options.isLoopbackOnly()
-                && options.membership().isEmpty();
-        return needsSeeds ? ServiceLoader.load(SeedProvider.class).findFirst() : Optional.empty();
+        this.resources = new NodeResources(options, retention, threads, closeStack);
+        this.backends = new Backends(options, threads, random, closeStack);
     }
 
     KeplerNode start() throws IOException {
@@ -186,8 +143,9 @@ final class NodeStartup {
                 .ownership()
                 .flatMap(ownership -> ownership.newest().member(store.nodeId()))
                 .ifPresent(member -> warnIfZoneChanges(member.zone()));
-        int transferPort = startTransport(parts, secrets.ring());
-        int gossipPort = membership.bind(options.bindHost(), options.gossipPort());
+        int transferPort = advertised(options.advertiseTransferPort(), startTransport(parts, secrets.ring()));
+        int gossipPort =
+                advertised(options.advertiseGossipPort(), membership.bind(options.bindHost(), options.gossipPort()));
         boolean isAlone = parts.isAlone(host, transferPort).join();
         closeStack.add(() -> leave(parts));
         closeStack.add(() -> opened.environment().calls().drain(DRAIN_TIMEOUT));
@@ -195,11 +153,12 @@ final class NodeStartup {
         Provisioning provisioning = closeStack.add(provisioning(parts));
         parts.useTargets(targets);
 
-        Backups backups = new Backups(store);
+        Backups backups = opened.backups();
         GatewayOptions gateway = new GatewayOptions(
                 version(), time::millis, Optional.of(secrets), backups::start, access.forGateway(host, membership));
         Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
-        NodeAddress address = new NodeAddress(host, ports.http(), gossipPort, transferPort);
+        int httpPort = ports.http() == 0 ? 0 : advertised(options.advertiseHttpPort(), ports.http());
+        NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         EmbeddedNode.uri(options, address, ports.s3()).ifPresent(parts::reportS3Uri);
         if (isAlone) {
             joinCluster(opened, address);
@@ -211,11 +170,15 @@ final class NodeStartup {
         RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
         KeplerNode node = new EmbeddedNode(
                 store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
-        node.httpUri().ifPresent(uri -> access.gatewayListens(uri, random, closeStack));
+        node.httpUri().ifPresent(uri -> access.gatewayListens(uri, ports.http(), random, closeStack));
         if (ports.s3() != 0) {
             access.keepKeysFresh();
         }
         return node;
+    }
+
+    private static int advertised(int configuredPort, int boundPort) {
+        return configuredPort == 0 ? boundPort : configuredPort;
     }
 
     private Map<String, Target> targets() {
@@ -262,13 +225,13 @@ final class NodeStartup {
 
     /** Parts close in the opposite order. See {@link ApplicationCalls} for the reasons of this order. */
     private Opened open() throws IOException {
-        NodeContext.Workers workers = workers();
-        CallbackExecutor callbacks = closeStack.add(
-                new CallbackExecutor(threads.of("callback"), options.callbackExecutor(), WORKERS_TIMEOUT));
+        NodeContext.Workers workers = resources.workers();
+        CallbackExecutor callbacks = closeStack.add(new CallbackExecutor(
+                threads.of("callback"), options.callbackExecutor(), NodeResources.WORKERS_TIMEOUT));
         ApplicationCalls calls = new ApplicationCalls(options.label(), callTimes);
         closeStack.add(calls::cutOff);
-        Store store = openStore();
-        closeStack.add(() -> close(store));
+        Backends.Storage storage = backends.openStore(time::millis);
+        Store store = storage.store();
         ThreadLoop loop = closeStack.add(new ThreadLoop(threads.of("loop"), time, random));
         HybridClock clock = openClock(loop, store);
         Run run = Run.begin(store, random.nextLong()).join();
@@ -276,15 +239,7 @@ final class NodeStartup {
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
                 watch("transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
-        Optional<InMemoryNetwork> drill = networkOfDrill(store);
-        Transport transport = closeStack.add(drill.<Supplier<? extends Transport>>map(alone -> alone::newTransport)
-                .or(options::transport)
-                .<Transport>map(Supplier::get)
-                .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates)));
-        Membership membership = closeStack.add(drill.<Supplier<? extends Membership>>map(alone -> alone::newMembership)
-                .or(options::membership)
-                .<Membership>map(Supplier::get)
-                .orElseGet(() -> new SwimMembership(System::nanoTime, random, seedProvider)));
+        Backends.Links links = backends.openLinks(store, certificates);
         ClusterSecrets secrets = ClusterSecrets.open(
                 store,
                 options.find(Settings.CLUSTER_SECRETS).orElseThrow(),
@@ -293,18 +248,19 @@ final class NodeStartup {
 
         NodeAccess access = new NodeAccess(options, secrets.ring(), loop, this::parts);
         NodeParts.Environment environment = new NodeParts.Environment(
-                loop, store, clock, run, transport, membership, listeners, workers, limits(), calls, access, callbacks);
-        return new Opened(environment, secrets, access);
-    }
-
-    /** The node of a drill is alone on a network in memory, so it can neither call nor be called. Empty for other nodes. */
-    private Optional<InMemoryNetwork> networkOfDrill(Store store) {
-        if (!store.read(RestoreDrill::isMarked).join()) {
-            return Optional.empty();
-        }
-        log.warn(
-                "this node is a restore drill. It calls no other node, and no other cluster gets what is written here");
-        return Optional.of(new NodeProvider().inMemoryNetwork());
+                loop,
+                store,
+                clock,
+                run,
+                links.transport(),
+                links.membership(),
+                listeners,
+                workers,
+                resources.limits(),
+                calls,
+                access,
+                callbacks);
+        return new Opened(environment, secrets, access, storage.backups());
     }
 
     private NodeParts buildParts(NodeParts.Environment environment) {
@@ -334,7 +290,7 @@ final class NodeStartup {
         NodeParts.Environment environment = opened.environment();
         MemberInfo self = self(environment.store(), address);
         // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
-        List<String> seeds = seedProvider.isPresent() ? List.of("the seed provider") : options.seeds();
+        List<String> seeds = backends.hasSeedProvider() ? List.of("the seed provider") : options.seeds();
         parts().start(self, options.replicationFactor(), seeds, local(environment.store(), self, opened.secrets()));
         opened.secrets().onChange(ring -> {
             opened.access().use(ring);
@@ -348,30 +304,6 @@ final class NodeStartup {
                 address.httpPort(),
                 address.gossipPort(),
                 address.transferPort());
-    }
-
-    private Store openStore() throws IOException {
-        if (options.store().isPresent()) {
-            return options.store().get().get();
-        }
-        return DiskStore.open(new DiskOptions(
-                options.dataDirectory(),
-                options.label(),
-                options.fsync(),
-                threads.of("disk"),
-                DISK_WORKERS,
-                () -> new UUID(random.nextLong(), random.nextLong()),
-                time::millis));
-    }
-
-    /** A disk that hangs must not hold up the end of the application. The directory stays locked until the disk answers. */
-    private void close(Store store) {
-        Thread closer = threads.of("disk").newThread(store::close);
-        closer.start();
-        Uninterruptibles.joinUninterruptibly(closer, STORE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        if (closer.isAlive()) {
-            log.warn("the disk of node {} does not answer, so its store closes later", options.label());
-        }
     }
 
     private HybridClock openClock(ThreadLoop loop, Store store) throws IOException {
@@ -391,55 +323,6 @@ final class NodeStartup {
             throw new IOException(
                     "cannot write to the store in " + options.dataDirectory() + ": " + failure.getMessage(), failure);
         }
-    }
-
-    private NodeContext.Workers workers() {
-        int processors = Runtime.getRuntime().availableProcessors();
-        ThreadPoolExecutor hashing = new ThreadPoolExecutor(
-                processors, processors, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads.of("hash"));
-        hashing.allowCoreThreadTimeOut(true);
-        ThreadPoolExecutor blocking = new ThreadPoolExecutor(
-                0, MAX_BLOCKING, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), threads.of("worker"));
-        ThreadPoolExecutor spooling =
-                new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads.of("spool"));
-        spooling.allowCoreThreadTimeOut(true);
-        closeStack.add(() -> end(hashing));
-        closeStack.add(() -> end(spooling));
-        closeStack.add(() -> end(blocking));
-        return new NodeContext.Workers(hashing, blocking, spooling);
-    }
-
-    /** Waits for the tasks of a pool. Only a stream or callback of the application can still block one. */
-    private static void end(ThreadPoolExecutor workers) throws InterruptedException {
-        workers.shutdown();
-        if (!workers.awaitTermination(WORKERS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-            log.warn(
-                    "{} threads of the closed node still run, because a stream or callback of the application does not return",
-                    workers.getActiveCount());
-        }
-    }
-
-    private NodeContext.Limits limits() {
-        int chunk = options.chunkSizeBytes();
-        int buffers = (int) Math.min(64, Math.max(4, Runtime.getRuntime().maxMemory() / HEAP_SHARE / chunk));
-        Path temporary = options.store().isPresent()
-                ? Path.of(System.getProperty("java.io.tmpdir"))
-                : options.dataDirectory().toAbsolutePath().normalize().resolve("tmp");
-        return new NodeContext.Limits(
-                options.find(Settings.INLINE_LIMIT).orElse(Settings.SMALL_INLINE_BYTES),
-                options.inlineLimitBytes(),
-                new ChunkBufferPool(chunk, buffers, temporary),
-                new Semaphore(buffers),
-                new AsyncSemaphore(
-                        SMALL_READS,
-                        "too many reads run on this node, or the nodes that have the content are too slow"),
-                new AsyncSemaphore(
-                        (int) Math.min(64, Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_PER_LISTING)),
-                        "too many listings run on this node, or other nodes are too slow"),
-                retention.upload(),
-                options.conflictRetention(),
-                TombstoneSweep.AGE,
-                ChangeCursor.LIFE);
     }
 
     private Gateways.Ports startGateways(
@@ -465,7 +348,7 @@ final class NodeStartup {
         }
         CertificateFiles certificates = new CertificateFiles(files.get(), settings);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.of("certificates"));
-        closeStack.add(() -> end(timer));
+        closeStack.add(() -> NodeResources.end(timer));
         var unused = timer.scheduleWithFixedDelay(() -> certificates.refresh(Instant.now()), 0, 1, TimeUnit.SECONDS);
         certificatesByPort.put(port, certificates);
         return Optional.of(certificates);
@@ -515,7 +398,7 @@ final class NodeStartup {
     /** An existing cluster keeps its weak secret, and takes new nodes with it. But no node founds a cluster with one. */
     private void checkStrength(Keyring secrets, boolean isMember) {
         secrets.weakness().ifPresent(weak -> {
-            if (!isMember && options.seeds().isEmpty() && seedProvider.isEmpty()) {
+            if (!isMember && options.seeds().isEmpty() && !backends.hasSeedProvider()) {
                 throw new IllegalArgumentException("no cluster is founded, because " + weak);
             }
             log.warn(

@@ -43,8 +43,19 @@ class NodePropertiesTest {
     private static final String SECRET = "q7wm2xk4hd6vbn3zr5tyl2pf";
 
     /** These take objects, so a customizer sets them. */
-    private static final Set<String> ONLY_IN_CODE =
-            Set.of("build", "set", "transport", "membership", "store", "callbackExecutor", "seedProvider");
+    private static final Set<String> ONLY_IN_CODE = Set.of(
+            "build",
+            "set",
+            "transport",
+            "membership",
+            "store",
+            "callbackExecutor",
+            "openStore",
+            "chunkStorage",
+            "wrapStore",
+            "wrapTransport",
+            "wrapMembership",
+            "seedProvider");
 
     private static KeplerOptions options(String... properties) {
         MockEnvironment environment = Applications.environment(properties);

@@ -81,6 +81,10 @@ class NodeSettingsTest {
         environment.put("HTTP_PORT", "3001");
         environment.put("GOSSIP_PORT", "4001");
         environment.put("TRANSFER_PORT", "0");
+        environment.put("ADVERTISE_HTTP_PORT", "13000");
+        environment.put("ADVERTISE_GOSSIP_PORT", "14000");
+        environment.put("ADVERTISE_TRANSFER_PORT", "15000");
+        environment.put("OWNS_DATA", "false");
         environment.put("SEEDS", "10.0.0.1:4000, [::1]:4002");
         environment.put("FOUND_AFTER_S", "90");
         environment.put("EXPECTED_NODES", "4");
@@ -177,6 +181,10 @@ class NodeSettingsTest {
         assertThat(options.allowInsecureNetwork()).isTrue();
         assertThat(options.evictAfter()).isEqualTo(Duration.ofMinutes(2));
         assertThat(options.replaceSameLabel()).isFalse();
+        assertThat(options.ownsData()).isFalse();
+        assertThat(options.advertiseHttpPort()).isEqualTo(13000);
+        assertThat(options.advertiseGossipPort()).isEqualTo(14000);
+        assertThat(options.advertiseTransferPort()).isEqualTo(15000);
         assertThat(options.minimumOwners()).hasValue(2);
         assertThat(options.collectAfter()).isEqualTo(Duration.ofMinutes(1));
         assertThat(options.trashRetention()).isEqualTo(Duration.ofHours(2));

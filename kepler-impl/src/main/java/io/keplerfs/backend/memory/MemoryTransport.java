@@ -48,6 +48,12 @@ final class MemoryTransport implements Transport {
         return from == null || from.reachable(peer.id());
     }
 
+    /** No call leaves the process. */
+    @Override
+    public boolean encrypts() {
+        return true;
+    }
+
     @Override
     public void use(Keyring keys) {
         StartedTransport running = started;

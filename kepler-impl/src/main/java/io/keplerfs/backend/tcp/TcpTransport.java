@@ -158,6 +158,11 @@ public final class TcpTransport implements Transport {
     }
 
     @Override
+    public boolean encrypts() {
+        return true;
+    }
+
+    @Override
     public boolean reachable(Peer peer) {
         for (Lane lane : Lane.values()) {
             Link link = links.get(new LinkKey(peer, lane));

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * says otherwise.
  *
  * <ul>
- *   <li>A node without seeds founds a cluster of its own.
+ *   <li>A node without seeds founds a cluster of its own. Nodes that its membership finds by itself count as seeds.
  *   <li>A node with seeds asks them, and joins the cluster of any that has one. If none has, one of the seeds founds it.
  *       {@link FoundingVote} decides which. While a seed refuses this node, only a majority may found one, because the
  *       seed may have a cluster already.
@@ -162,13 +162,15 @@ public final class ClusterFounding {
                     + rules.obstacle().get();
             return;
         }
-        if (rules.seeds().isEmpty() && rules.expectedNodes() <= 1) {
+        List<Membership.Seed> seeds = rules.known().get();
+        if (rules.seeds().isEmpty()
+                && rules.expectedNodes() <= 1
+                && seeds.stream().allMatch(this::isSelf)) {
             if (!waitsForReleases()) {
                 found();
             }
             return;
         }
-        List<Membership.Seed> seeds = rules.known().get();
         boolean mayFound = rules.seeds().isEmpty() || seeds.stream().anyMatch(this::isSelf);
         if (vote.revise(mayFound)) {
             cardChanged.run();

@@ -1,0 +1,89 @@
+package io.keplerfs.node;
+
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.cluster.register.ChangeCursor;
+import io.keplerfs.cluster.repair.TombstoneSweep;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.node.host.CloseStack;
+import io.keplerfs.node.host.NodeThreads;
+import io.keplerfs.settings.Settings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sizes the worker threads and the buffers of a node by the processors and the heap of its JVM. For one start on one thread. */
+record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThreads threads, CloseStack closeStack) {
+    /** Time for worker threads to end. Hashing a chunk takes far less, and blocking calls were interrupted. */
+    static final Duration WORKERS_TIMEOUT = Duration.ofSeconds(2);
+    /**
+     * Threads for streams of the application. There are more than uploads, because a thread is busy for a moment after its
+     * task.
+     */
+    private static final int MAX_BLOCKING = 96;
+    /** Uploads and reads may each fill an eighth of the heap with chunks. */
+    private static final int HEAP_SHARE = 8;
+    /** A listing may hold 16 MiB, and all of them an eighth of the heap. */
+    private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
+    /** Small reads that are on their way at the same time. Half of what another node accepts. */
+    private static final int SMALL_READS = 128;
+
+    private static final Logger log = LoggerFactory.getLogger(NodeResources.class);
+
+    NodeContext.Workers workers() {
+        int processors = Runtime.getRuntime().availableProcessors();
+        ThreadPoolExecutor hashing = new ThreadPoolExecutor(
+                processors, processors, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads.of("hash"));
+        hashing.allowCoreThreadTimeOut(true);
+        ThreadPoolExecutor blocking = new ThreadPoolExecutor(
+                0, MAX_BLOCKING, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), threads.of("worker"));
+        ThreadPoolExecutor spooling =
+                new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads.of("spool"));
+        spooling.allowCoreThreadTimeOut(true);
+        closeStack.add(() -> end(hashing));
+        closeStack.add(() -> end(spooling));
+        closeStack.add(() -> end(blocking));
+        return new NodeContext.Workers(hashing, blocking, spooling);
+    }
+
+    /** Waits for the tasks of a pool. Only a stream or callback of the application can still block one. */
+    static void end(ThreadPoolExecutor workers) throws InterruptedException {
+        workers.shutdown();
+        if (!workers.awaitTermination(WORKERS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            log.warn(
+                    "{} threads of the closed node still run, because a stream or callback of the application does not return",
+                    workers.getActiveCount());
+        }
+    }
+
+    NodeContext.Limits limits() {
+        int chunk = options.chunkSizeBytes();
+        int buffers = (int) Math.min(64, Math.max(4, Runtime.getRuntime().maxMemory() / HEAP_SHARE / chunk));
+        Path temporary = options.storeFactory().isPresent()
+                ? Path.of(System.getProperty("java.io.tmpdir"))
+                : options.dataDirectory().toAbsolutePath().normalize().resolve("tmp");
+        return new NodeContext.Limits(
+                options.find(Settings.INLINE_LIMIT).orElse(Settings.SMALL_INLINE_BYTES),
+                options.inlineLimitBytes(),
+                new ChunkBufferPool(chunk, buffers, temporary),
+                new Semaphore(buffers),
+                new AsyncSemaphore(
+                        SMALL_READS,
+                        "too many reads run on this node, or the nodes that have the content are too slow"),
+                new AsyncSemaphore(
+                        (int) Math.min(64, Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_PER_LISTING)),
+                        "too many listings run on this node, or other nodes are too slow"),
+                retention.upload(),
+                options.conflictRetention(),
+                TombstoneSweep.AGE,
+                ChangeCursor.LIFE);
+    }
+}
