@@ -14,6 +14,7 @@ import io.keplerfs.backend.disk.tables.PieceChecksums;
 import io.keplerfs.base.wire.BufferPool;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the files of chunks: stores them durably, reads and checks them, and moves them to the trash or the quarantine. It
  * knows no rows.
  */
-final class ChunkFiles {
+final class ChunkFiles implements ChunkBytes {
     private static final Logger log = LoggerFactory.getLogger(ChunkFiles.class);
 
     /** Suffix of the file that says why a chunk is in quarantine. */
@@ -67,7 +68,8 @@ final class ChunkFiles {
      * Returns when bytes and name are durable. After a failure no file of this name is left in tmp. The caller holds the
      * chunk's lock.
      */
-    void store(ChunkId id, ByteBuffer bytes) throws IOException {
+    @Override
+    public void store(ChunkId id, ByteBuffer bytes) throws IOException {
         Path temporary = directory.temporaryChunks().resolve(id.toString());
 
         try {
@@ -90,7 +92,8 @@ final class ChunkFiles {
     }
 
     /** Whether there is a file of that length. Its bytes are not checked. */
-    boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException {
+    @Override
+    public boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException {
         try {
             return Files.size(fileOf(id)) == sizeBytes;
         } catch (NoSuchFileException missing) {
@@ -105,7 +108,8 @@ final class ChunkFiles {
      * @throws DamagedCopyException if the copy is lost
      * @throws UnreadableChunkException if the disk reports an error. The bytes may still be good
      */
-    void read(StoredChunk chunk, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
+    @Override
+    public void read(StoredChunk chunk, int offset, ByteBuffer into, boolean verifyHash) throws IOException {
         int size = chunk.row().sizeBytes();
         ChunkId id = chunk.row().id();
         try (FileChannel channel = disk.open(fileOf(id))) {
@@ -180,18 +184,32 @@ final class ChunkFiles {
         }
     }
 
-    /** Whether the disk delivers the file, with the right bytes or with wrong ones. */
-    boolean isReadable(StoredChunk chunk) {
-        try {
-            read(chunk, 0, ByteBuffer.allocate(0), true);
-            return true;
-        } catch (IOException failure) {
-            return failure instanceof DamagedCopyException;
+    @Override
+    public boolean open(long expected) throws IOException {
+        return directory.openChunks(expected);
+    }
+
+    @Override
+    public boolean isExternal() {
+        return false;
+    }
+
+    @Override
+    public Store.Usage usage(Store.Usage ofDisk) {
+        return ofDisk;
+    }
+
+    /** After a power cut the file may still be among the live ones. */
+    @Override
+    public void deleteTrashed(ChunkId id) throws IOException {
+        if (!Files.deleteIfExists(directory.trash().resolve(id.toString()))) {
+            discard(id);
         }
     }
 
     /** Deletes a file whose row could not be written. If that fails, the file stays and readers never see it. */
-    void discard(ChunkId id) {
+    @Override
+    public void discard(ChunkId id) {
         try {
             Files.deleteIfExists(fileOf(id));
         } catch (IOException kept) {
@@ -200,7 +218,8 @@ final class ChunkFiles {
     }
 
     /** Moves the file to the trash, if it is there. */
-    void trash(ChunkId id, long nowMillis) throws IOException {
+    @Override
+    public void trash(ChunkId id, long nowMillis) throws IOException {
         Path file = fileOf(id);
         try {
             date(file, nowMillis);
@@ -220,7 +239,8 @@ final class ChunkFiles {
     }
 
     /** Moves the file back from the trash. True when a file of that length is durably in place. */
-    boolean untrash(ChunkId id, int sizeBytes) throws IOException {
+    @Override
+    public boolean untrash(ChunkId id, int sizeBytes) throws IOException {
         Path folder = folders.durableFolderOf(id);
         moveIfThere(directory.trash().resolve(id.toString()), fileOf(id));
         if (!seemsComplete(id, sizeBytes)) {
@@ -231,7 +251,8 @@ final class ChunkFiles {
     }
 
     /** The chunks whose hash begins with this byte and that have a file in place. */
-    Set<ChunkId> slice(int firstByte) throws IOException {
+    @Override
+    public Set<ChunkId> slice(int firstByte) throws IOException {
         Path folder = folders.folder(firstByte);
         if (!Files.isDirectory(folder)) {
             return Set.of();
@@ -245,7 +266,8 @@ final class ChunkFiles {
     }
 
     /** The bytes of a file without a row. Of a file that is too large for a chunk, one byte too many. */
-    ByteBuffer readWhole(ChunkId id) throws UnreadableChunkException {
+    @Override
+    public ByteBuffer readWhole(ChunkId id) throws UnreadableChunkException {
         try (InputStream in = Channels.newInputStream(disk.open(fileOf(id)))) {
             return ByteBuffer.wrap(in.readNBytes(Transport.MAX_BODY_BYTES + 1));
         } catch (IOException error) {
@@ -254,16 +276,19 @@ final class ChunkFiles {
     }
 
     /** A killed process may have left the file without syncing its folder. */
-    void forceName(ChunkId id) throws IOException {
+    @Override
+    public void makeDurable(ChunkId id, ByteBuffer bytes) throws IOException {
         disk.forceDirectory(folders.durableFolderOf(id));
     }
 
-    boolean isInPlace(ChunkId id) {
+    @Override
+    public boolean isInPlace(ChunkId id) {
         return Files.exists(fileOf(id));
     }
 
     /** Moves the file to the quarantine, if there is one, and writes the reason beside it. */
-    void quarantine(ChunkId id, String reason, long nowMillis) throws IOException {
+    @Override
+    public void quarantine(ChunkId id, String reason, long nowMillis) throws IOException {
         Path aside = directory.quarantine().resolve(id.toString());
         Path why = Path.of(aside + REASON);
         try {
@@ -283,8 +308,14 @@ final class ChunkFiles {
         }
     }
 
+    @Override
+    public boolean hasReason(ChunkId id) {
+        return Files.exists(directory.quarantine().resolve(id + REASON));
+    }
+
     /** Chunks that went to the quarantine at this time or before. */
-    List<ChunkId> quarantinedUntil(long millis) throws IOException {
+    @Override
+    public List<ChunkId> quarantinedUntil(long millis) throws IOException {
         List<ChunkId> old = new ArrayList<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.quarantine(), "*" + REASON)) {
             for (Path entry : entries) {
@@ -299,7 +330,8 @@ final class ChunkFiles {
     }
 
     /** Deletes the damaged file and its reason. */
-    boolean deleteQuarantined(ChunkId id) throws IOException {
+    @Override
+    public boolean deleteQuarantined(ChunkId id, boolean replaced) throws IOException {
         Path aside = directory.quarantine().resolve(id.toString());
         Files.deleteIfExists(aside);
         return Files.deleteIfExists(Path.of(aside + REASON));

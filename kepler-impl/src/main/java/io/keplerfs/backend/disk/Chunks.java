@@ -64,7 +64,7 @@ final class Chunks {
 
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
-    private final ChunkFiles files;
+    private final ChunkBytes files;
     private final Trash trash;
     private final WatchedDisk disk;
     private final FailureLatch failure;
@@ -79,19 +79,20 @@ final class Chunks {
     Chunks(
             DataDirectory directory,
             MetadataDatabase metadata,
+            ChunkBytes files,
             WatchedDisk disk,
             FailureLatch failure,
             LongSupplier wallMillis)
             throws IOException {
         this.directory = directory;
         this.metadata = metadata;
-        this.files = new ChunkFiles(directory, disk);
+        this.files = files;
         this.trash = new Trash(directory, files, metadata, locks, wallMillis);
         this.disk = disk;
         this.failure = failure;
         this.wallMillis = wallMillis;
         countLiveChunks();
-        if (directory.openChunks(liveChunks.get())) {
+        if (files.open(liveChunks.get())) {
             recordLossOfAll(liveChunks.get());
             countLiveChunks();
         }
@@ -130,7 +131,7 @@ final class Chunks {
 
     /** The use of the disk with the chunks. If the metadata has a disk of its own and that is fuller, the use of that one. */
     Store.Usage usage() {
-        Store.Usage ofChunks = usageOf(directory.chunks());
+        Store.Usage ofChunks = files.usage(usageOf(directory.chunks()));
         Store.Usage ofMetadata = usageOf(directory.root());
         return ofMetadata.isNearlyFull() && ofMetadata.freeBytes() < ofChunks.freeBytes() ? ofMetadata : ofChunks;
     }
@@ -165,7 +166,8 @@ final class Chunks {
         Store.Usage usage = usage();
         if (!usage.hasRoomForCopy(size)) {
             throw new DiskFullException("disk full: " + usage.freeBytes() + " bytes free at " + directory.root()
-                    + ", a chunk of " + size + " must leave " + usage.reserveBytes() + "; delete files or add disk");
+                    + (files.isExternal() ? " or in its chunk storage" : "") + ", a chunk of " + size + " must leave "
+                    + usage.reserveBytes() + "; delete files or add disk");
         }
         boolean placed = false;
         try {
@@ -240,11 +242,23 @@ final class Chunks {
     /** Tries the first chunks. Ids are hashes, so these lie anywhere on the disk. */
     private void failIfDiskIsUnreadable(UnreadableChunkException error) throws IOException {
         List<StoredChunk> samples = metadata.read(snapshot -> snapshot.firstLiveChunks(MAX_SAMPLES));
-        if (samples.size() >= MIN_SAMPLES && samples.stream().noneMatch(files::isReadable)) {
+        if (!files.isExternal()
+                && samples.size() >= MIN_SAMPLES
+                && samples.stream().noneMatch(this::isReadable)) {
             // Throws if this process can open no file at all, which says nothing about the disk.
             NodeFile.read(directory.root());
             throw failure.trip(
                     "the disk of " + directory.chunks() + " gives read errors for every chunk that was tried", error);
+        }
+    }
+
+    /** Whether the disk delivers the file, with the right bytes or with wrong ones. */
+    private boolean isReadable(StoredChunk chunk) {
+        try {
+            files.read(chunk, 0, ByteBuffer.allocate(0), true);
+            return true;
+        } catch (IOException failed) {
+            return failed instanceof DamagedCopyException;
         }
     }
 
@@ -291,7 +305,7 @@ final class Chunks {
     /** Fails the store if no chunk file is left: then the disk is not mounted. A single missing file is a lost copy. */
     private void refuseIfEmptied() throws IOException {
         directory.checkMounted(failure);
-        if (directory.hasNoChunkFiles()) {
+        if (!files.isExternal() && directory.hasNoChunkFiles()) {
             String why = directory.chunks() + " is empty, but should hold " + liveChunks.get()
                     + " chunks: was it unmounted or deleted?";
             throw failure.trip(why, null);
@@ -311,10 +325,10 @@ final class Chunks {
             log.warn("the file of chunk {} could not be moved and stays in place: {}", id, unmoved.toString());
         }
         log.warn(
-                "chunk {} quarantined: {}; repair fetches another copy, but check the disk at {}",
+                "chunk {} quarantined: {}; repair fetches another copy, but check {}",
                 id,
                 reason,
-                directory.quarantine());
+                files.isExternal() ? "the chunk storage" : "the disk at " + directory.quarantine());
     }
 
     int collect(List<ChunkId> chunks) throws IOException {
@@ -354,8 +368,12 @@ final class Chunks {
     private void purgeQuarantine() throws IOException {
         long until = wallMillis.getAsLong() - (usage().isNearlyFull() ? 0 : QUARANTINED.toMillis());
         for (ChunkId id : files.quarantinedUntil(until)) {
-            locks.holding(id, () -> row(id, State.QUARANTINE).isEmpty() && files.deleteQuarantined(id));
+            locks.holding(id, () -> row(id, State.QUARANTINE).isEmpty() && files.deleteQuarantined(id, hasRow(id)));
         }
+    }
+
+    private boolean hasRow(ChunkId id) throws IOException {
+        return metadata.read(snapshot -> snapshot.chunk(id)).isPresent();
     }
 
     int reconcile(int slice) throws IOException {
@@ -387,8 +405,13 @@ final class Chunks {
 
     /** Decides under the lock, where no write or collection of this chunk is running. */
     private boolean reconcileLocked(ChunkId id) throws IOException {
+        if (row(id, State.TRASH).isPresent()) {
+            return false;
+        }
         if (files.isInPlace(id)) {
-            return metadata.read(snapshot -> snapshot.chunk(id)).isEmpty() && adopt(id);
+            boolean wasDamaged = files.isExternal()
+                    && (row(id, State.QUARANTINE).isPresent() || (!hasRow(id) && files.hasReason(id)));
+            return wasDamaged ? readmit(id) : !hasRow(id) && adopt(id);
         }
         boolean lost = row(id, State.LIVE).isPresent();
         if (lost) {
@@ -397,12 +420,29 @@ final class Chunks {
         return lost;
     }
 
+    /** Takes a quarantined copy back if it is good now. The storage may have answered wrongly, or may have been restored. */
+    private boolean readmit(ChunkId id) throws IOException {
+        try {
+            ByteBuffer bytes = files.readWhole(id);
+            boolean good = ChunkId.of(bytes).equals(id);
+            if (good) {
+                files.makeDurable(id, bytes);
+                recordLive(id, bytes, false);
+                log.info("the copy of chunk {} in the chunk storage is good again", id);
+            }
+            return good;
+        } catch (UnreadableChunkException error) {
+            log.debug("{}; it stays in quarantine", error.getMessage());
+            return false;
+        }
+    }
+
     /** Gives a file its row, or moves it to the quarantine. False if it cannot be read. */
     private boolean adopt(ChunkId id) throws IOException {
         try {
             ByteBuffer bytes = files.readWhole(id);
             if (ChunkId.of(bytes).equals(id)) {
-                files.forceName(id);
+                files.makeDurable(id, bytes);
                 recordLive(id, bytes, false);
                 log.info("adopted the file of chunk {}, which had no row", id);
             } else {

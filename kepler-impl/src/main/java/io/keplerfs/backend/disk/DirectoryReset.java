@@ -73,7 +73,10 @@ public final class DirectoryReset {
         }
 
         DiskOptions options = new DiskOptions(root, old.label(), true, threads, 1, newNodeId, wallMillis);
-        try (DiskStore store = DiskStore.open(options, disk)) {
+        if (StorageClaim.isIn(root)) {
+            log.warn("the chunks of {} are in a ChunkStorage, and are not counted here. Start the node with it", root);
+        }
+        try (DiskStore store = DiskStore.open(options, disk, null, true)) {
             for (int slice = 0; slice < Store.SLICES; slice++) {
                 store.reconcileNow(slice);
                 progress.accept(slice + 1);

@@ -13,6 +13,7 @@ import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.async.Termination;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.ChunkStorage;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -35,6 +36,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +70,13 @@ public final class DiskStore implements Store {
     /** What {@link #close} closes, the newest first. So the workers end before the writer, for which they wait. */
     private final Deque<AutoCloseable> opened;
 
-    private DiskStore(DiskOptions options, Disk unwatched, Deque<AutoCloseable> opened) throws IOException {
+    private DiskStore(
+            DiskOptions options,
+            Disk unwatched,
+            @Nullable ChunkStorage storage,
+            boolean resetting,
+            Deque<AutoCloseable> opened)
+            throws IOException {
         this.opened = opened;
         WatchedDisk disk = new WatchedDisk(unwatched, options.root());
         this.directory = DataDirectory.claim(options, disk, opened);
@@ -81,9 +89,16 @@ public final class DiskStore implements Store {
         }
         this.metadata = MetadataDatabase.open(directory, options, disk, failure, opened);
         directory.publish();
-        this.chunks = new Chunks(directory, metadata, disk, failure, options.wallMillis());
         this.readers = pool("store-reader", MetadataDatabase.READERS, options);
         this.workers = pool("store-worker", options.workers(), options);
+        if (storage == null && !resetting) {
+            StorageClaim.requireNone(directory, disk);
+        }
+        ChunkBytes bytes = storage == null
+                ? new ChunkFiles(directory, disk)
+                : new ExternalChunks(
+                        directory, disk, new WatchedStorage(storage, workers, options.wallMillis()), failure);
+        this.chunks = new Chunks(directory, metadata, bytes, disk, failure, options.wallMillis());
         this.backups = new BackupWriter(directory, metadata, disk, options);
         opened.push(backups::close);
         if (!reserve.isNeeded()) {
@@ -114,6 +129,17 @@ public final class DiskStore implements Store {
     }
 
     public static DiskStore open(DiskOptions options, Disk disk) throws IOException {
+        return open(options, disk, null);
+    }
+
+    /** As {@link #open(DiskOptions)}, with the bytes of chunks in this storage. With null they are files of the directory. */
+    public static DiskStore open(DiskOptions options, Disk disk, @Nullable ChunkStorage storage) throws IOException {
+        return open(options, disk, storage, false);
+    }
+
+    /** With {@code resetting}, a directory opens without its storage, and keeps its claim. */
+    static DiskStore open(DiskOptions options, Disk disk, @Nullable ChunkStorage storage, boolean resetting)
+            throws IOException {
         if (!options.fsync()) {
             log.warn(
                     "fsync is off for {}: a power cut loses acknowledged writes; never use it for data you need",
@@ -121,7 +147,7 @@ public final class DiskStore implements Store {
         }
         Deque<AutoCloseable> opened = new ArrayDeque<>();
         try {
-            return new DiskStore(options, disk, opened);
+            return new DiskStore(options, disk, storage, resetting, opened);
         } catch (IOException | RuntimeException | Error failed) {
             closeAll(opened, options.directory());
             throw failed;

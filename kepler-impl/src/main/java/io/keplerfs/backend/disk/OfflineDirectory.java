@@ -75,6 +75,11 @@ public final class OfflineDirectory implements Closeable {
                 ? CHUNK_PLACES
                 : PLACES_IN_CHUNKS;
         this.lock = lock;
+        if (StorageClaim.isIn(source)) {
+            notes.add(
+                    "its chunks are in the application's ChunkStorage, which a rebuild cannot read. Copy each of them to "
+                            + source.resolve(DataDirectory.CHUNKS) + " first, as <first two digits of its id>/<id>");
+        }
         if (isBackup()) {
             this.database = ReadOnlyDatabase.open(source);
         } else {

@@ -29,7 +29,7 @@ final class Trash {
     private static final int SHARE = BATCH / 4 + 1;
 
     private final DataDirectory directory;
-    private final ChunkFiles files;
+    private final ChunkBytes files;
     private final MetadataDatabase metadata;
     private final ChunkLocks locks;
     private final LongSupplier wallMillis;
@@ -39,7 +39,7 @@ final class Trash {
 
     Trash(
             DataDirectory directory,
-            ChunkFiles files,
+            ChunkBytes files,
             MetadataDatabase metadata,
             ChunkLocks locks,
             LongSupplier wallMillis) {
@@ -56,7 +56,7 @@ final class Trash {
             files.trash(id, wallMillis.getAsLong());
         }
         for (ChunkId id : metadata.read(snapshot -> snapshot.chunksIn(State.QUARANTINE))) {
-            if (files.isInPlace(id)) {
+            if (!files.isExternal() && files.isInPlace(id)) {
                 files.quarantine(id, "failed a check before the node was stopped", wallMillis.getAsLong());
             }
         }
@@ -105,11 +105,11 @@ final class Trash {
         return metadata.read(snapshot -> snapshot.trashed(untilMillis, BATCH));
     }
 
-    /** The chunk may have been restored meanwhile. After a power cut its file may still be among the live ones. */
+    /** The chunk may have been restored meanwhile. */
     private boolean delete(ChunkId id, long untilMillis) throws IOException {
         boolean due = metadata.read(snapshot -> snapshot.isTrashed(id, untilMillis));
-        if (due && !Files.deleteIfExists(directory.trash().resolve(id.toString()))) {
-            files.discard(id);
+        if (due) {
+            files.deleteTrashed(id);
         }
         return due;
     }

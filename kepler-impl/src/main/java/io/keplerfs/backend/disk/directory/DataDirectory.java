@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * tmp/                 half-written chunks, emptied at start; the unpacked SQLite library
  * trash/sha            collected chunks; modification time = when they were collected
  * quarantine/sha       chunks that failed a check, and sha.reason: why, one line of text; modification time = when
+ * chunk-storage        see {@link io.keplerfs.backend.disk.StorageClaim}; only if the application keeps the chunks
  * chunks.lost          created by an operator: chunks/ is lost for good, start without it; removed after that start
  * </pre>
  *
@@ -233,7 +234,7 @@ public final class DataDirectory {
      * @return whether the operator has given up all chunks. The caller then records it and calls {@link #removeLossFile}
      */
     public boolean openChunks(long expected) throws IOException {
-        boolean givenUp = Files.exists(root.resolve(CHUNKS_LOST));
+        boolean givenUp = Files.exists(lossFile());
         boolean empty = hasNoChunkFiles();
         if (givenUp && !empty) {
             // If it stayed, it would apply on a later day when the disk is not mounted.
@@ -270,6 +271,11 @@ public final class DataDirectory {
         disk.createDirectory(temporaryChunks());
         disk.forceDirectory(besideChunks);
         deleteFilesIn(temporaryChunks());
+    }
+
+    /** The file with which an operator gives up all chunks. */
+    public Path lossFile() {
+        return root.resolve(CHUNKS_LOST);
     }
 
     /** Removes the operator's file after the loss is recorded. */
