@@ -4,6 +4,7 @@ import io.keplerfs.settings.Combinations;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
+import io.keplerfs.spi.ChunkStorage;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
@@ -328,6 +329,11 @@ public final class KeplerOptions {
                 .or(() -> Optional.ofNullable(values.storeFactory));
     }
 
+    /** See {@link Builder#chunkStorage}. */
+    public Optional<ChunkStorage> chunkStorage() {
+        return Optional.ofNullable(values.chunkStorage);
+    }
+
     /** See {@link Builder#wrapStore}. The innermost comes first. */
     public List<UnaryOperator<Store>> storeWrappers() {
         return List.copyOf(values.storeWrappers);
@@ -371,6 +377,7 @@ public final class KeplerOptions {
         private @Nullable Supplier<? extends Membership> membership;
         private @Nullable Supplier<? extends Store> store;
         private Store.@Nullable Factory storeFactory;
+        private @Nullable ChunkStorage chunkStorage;
         private final List<UnaryOperator<Store>> storeWrappers = new ArrayList<>();
         private final List<UnaryOperator<Transport>> transportWrappers = new ArrayList<>();
         private final List<UnaryOperator<Membership>> membershipWrappers = new ArrayList<>();
@@ -725,6 +732,15 @@ public final class KeplerOptions {
         }
 
         /**
+         * Keeps the bytes of chunks in this storage. The metadata and small files stay in the data directory, which needs the same
+         * storage at every later start. The node does not close it. Default: files in the data directory.
+         */
+        public Builder chunkStorage(ChunkStorage value) {
+            chunkStorage = Objects.requireNonNull(value, "storage");
+            return this;
+        }
+
+        /**
          * Puts a wrapper around the store, usually a {@link io.keplerfs.spi.ForwardingStore}. The function runs at each start of a
          * node, which keeps all its features and closes the wrapper at the end. A further wrapper goes around the earlier ones.
          */
@@ -777,6 +793,10 @@ public final class KeplerOptions {
             StoredLabel.fillIn(values.settings);
             KeplerOptions options = new KeplerOptions(values);
             new Combinations(settings).check();
+            if (chunkStorage != null && options.storeFactory().isPresent()) {
+                throw new IllegalArgumentException(
+                        "chunkStorage needs the built-in store, but this node is in memory or has another store. Set only one of them");
+            }
             if (seedProvider != null && !options.seeds().isEmpty()) {
                 throw new IllegalArgumentException("seeds and seedProvider are both set. Set one of them");
             }
@@ -791,6 +811,7 @@ public final class KeplerOptions {
             copy.membership = membership;
             copy.store = store;
             copy.storeFactory = storeFactory;
+            copy.chunkStorage = chunkStorage;
             copy.storeWrappers.addAll(storeWrappers);
             copy.transportWrappers.addAll(transportWrappers);
             copy.membershipWrappers.addAll(membershipWrappers);

@@ -82,7 +82,8 @@ final class Backends {
     }
 
     private Store openDisk(Store.Local local) throws IOException {
-        return DiskStore.open(diskOptions(local, random));
+        return DiskStore.openWith(
+                diskOptions(local, random), options.chunkStorage().orElse(null));
     }
 
     static DiskOptions diskOptions(Store.Local local, SecureRandom random) {

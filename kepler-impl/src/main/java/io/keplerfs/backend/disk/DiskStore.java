@@ -129,12 +129,12 @@ public final class DiskStore implements Store {
     }
 
     public static DiskStore open(DiskOptions options, Disk disk) throws IOException {
-        return open(options, disk, null);
+        return open(options, disk, null, false);
     }
 
     /** As {@link #open(DiskOptions)}, with the bytes of chunks in this storage. With null they are files of the directory. */
-    public static DiskStore open(DiskOptions options, Disk disk, @Nullable ChunkStorage storage) throws IOException {
-        return open(options, disk, storage, false);
+    public static DiskStore openWith(DiskOptions options, @Nullable ChunkStorage storage) throws IOException {
+        return open(options, new FileDisk(options.fsync()), storage, false);
     }
 
     /** With {@code resetting}, a directory opens without its storage, and keeps its claim. */
