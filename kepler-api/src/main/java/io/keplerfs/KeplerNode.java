@@ -100,7 +100,8 @@ public interface KeplerNode extends AutoCloseable {
      * {@link io.keplerfs.admin.ClusterViews#cancelDrain}.
      *
      * @param progress gets the number of chunks and manifests that are still to be handed over, about twice a second
-     * @throws PreconditionFailedException if too few nodes would remain for the configured number of copies
+     * @throws PreconditionFailedException if too few nodes would remain for the configured number of copies. Two
+     *     owners may become one. See also {@link io.keplerfs.admin.ClusterViews#shrinkTo}
      * @throws UnavailableException if the nodes could not agree on the drain
      */
     void drain(LongConsumer progress) throws KeplerException, InterruptedException;

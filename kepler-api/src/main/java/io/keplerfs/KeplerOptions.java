@@ -569,7 +569,8 @@ public final class KeplerOptions {
         /**
          * With false, the node serves all calls but stores no replica, for instances that scale up and down. Its start and its end
          * move no data, and it counts in no quorum. It needs {@link #seeds}, since it never bootstraps a cluster. It makes {@code fast}
-         * writes as {@code quorum} writes, so its data directory may be thrown away. Default true.
+         * writes as {@code quorum} writes, and {@code local} reads as {@code quorum} reads. It uses neither a data directory nor
+         * a store, and has a new id at each start. Default true.
          */
         public Builder ownsData(boolean value) {
             return set(Settings.OWNS_DATA, value);
@@ -793,7 +794,9 @@ public final class KeplerOptions {
             StoredLabel.fillIn(values.settings);
             KeplerOptions options = new KeplerOptions(values);
             new Combinations(settings).check();
-            if (chunkStorage != null && options.storeFactory().isPresent()) {
+            if (chunkStorage != null
+                    && options.ownsData()
+                    && options.storeFactory().isPresent()) {
                 throw new IllegalArgumentException(
                         "chunkStorage needs the built-in store, but this node is in memory or has another store. Set only one of them");
             }

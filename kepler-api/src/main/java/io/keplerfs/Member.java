@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param id id of the node
  * @param label configured name. Two nodes can have the same
  * @param zone failure zone, such as a rack. Empty for none
- * @param weight share of the data relative to other nodes, 1 by default
+ * @param weight share of the data relative to other nodes, 1 by default. 0 if it never {@linkplain KeplerOptions.Builder#ownsData owns data}
  * @param address host and ports
  * @param state opinion of the failure detector
  * @param incarnation number that grows when the node restarts or disproves a suspicion

@@ -1,6 +1,6 @@
 // The sentence that says how the cluster is. The first rule that holds wins.
 import { duration, percent, plural, sum } from '../ui/format.js';
-import { copiesOf, isAway } from './state.js';
+import { copiesOf, holdsData, isAway } from './state.js';
 
 const RULES = [
   noNews, outside, orBackup(oneNode), outOfReach, away, suspect, damaged,
@@ -13,7 +13,7 @@ const MAX_NAMES = 3;
 export function headlineOf(state) {
   const facts = {
     ...state,
-    nodes: state.members.filter(member => member.role !== 'gone'),
+    nodes: state.members.filter(holdsData),
     connected: state.members.find(member => member.id === state.self),
     cause: state.members.find(member => member.id === state.repair?.of),
     copies: copiesOf(state),
@@ -37,7 +37,7 @@ function noNews({ isLive, connected }) {
 
 /** Such a node says that nothing is writable, which tells nothing about the others. */
 function outside({ connected, health }) {
-  const isOutside = !connected.owner && connected.role !== 'draining';
+  const isOutside = !connected.owner && !['draining', 'stateless'].includes(connected.role);
   return isOutside && say('warn', `${connected.label} is not in the cluster`, `It says: ${health.reason}.`);
 }
 

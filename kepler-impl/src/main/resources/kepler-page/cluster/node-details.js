@@ -7,7 +7,7 @@ import { duration, number } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Chart, TRAFFIC_LINES } from './charts.js';
-import { isAway } from './state.js';
+import { holdsData, isAway } from './state.js';
 import { releaseOf } from './upgrade.js';
 
 const ANSWER_LINES = [{ field: 'slowMillis', name: 'Slowest 1 %' }];
@@ -36,7 +36,7 @@ export const NodeDetails = ({ state, member, close }) => html`
         format=${millis => `${Number(millis.toFixed(1))} ms`}/>
     </div>
     <div class="row-does">
-      ${member.role !== 'gone' && may('operate') && html`<${Action} member=${member}/>`}
+      ${holdsData(member) && may('operate') && html`<${Action} member=${member}/>`}
       <button class="quiet" onClick=${close}>Close</button>
     </div>
   </div>`;

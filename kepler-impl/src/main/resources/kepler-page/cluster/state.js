@@ -28,8 +28,9 @@ let staleTimer = null;
 
 export const cluster = new Store({ ...known, members: [] });
 
-export const isAway = member => member.role !== 'gone' && (member.state === 'dead' || member.state === 'left');
-export const needsAttention = member => member.role !== 'gone' && (member.state !== 'alive' || member.diskFull);
+export const holdsData = ({ role }) => role !== 'gone' && role !== 'stateless';
+export const isAway = member => holdsData(member) && (member.state === 'dead' || member.state === 'left');
+export const needsAttention = member => holdsData(member) && (member.state !== 'alive' || member.diskFull);
 
 /** With fewer owners than copies, each owner has one. */
 export const copiesOf = ({ members, replicationFactor }) =>
@@ -114,6 +115,7 @@ function describe(member) {
 function conditionOf({ id, role = 'active', state, diskFull }) {
   if (role === 'gone') return ['dead', 'gone'];
   if (state !== 'alive') return [state === 'suspect' ? 'suspect' : 'dead', state];
+  if (role === 'stateless') return ['well', 'owns no data'];
   if (role !== 'active') return ['joining', role];
   if (diskFull) return ['suspect', 'full'];
   return id === known.repair?.of ? ['joining', 'joining'] : ['well', 'alive'];

@@ -1,10 +1,13 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Shows and changes which nodes own data. The members agree on this in a numbered view. Thread-safe.
@@ -31,7 +34,7 @@ public interface ClusterViews {
      * data, the node leaves the view, and can be stopped.
      *
      * <p>Returns when the drain has started. At its end the node is among {@link ViewStatus#departed}. Refused if fewer owners
-     * than copies would remain.
+     * than copies would remain, unless the cluster has only two. {@link #shrinkTo} goes below that limit.
      */
     default void drain(NodeId node) throws KeplerException {
         Waiting.forResult(Waiting.withoutCallbackExecutor(this).drainAsync(node));
@@ -39,6 +42,43 @@ public interface ClusterViews {
 
     /** Async twin of {@link #drain}. */
     CompletableFuture<Void> drainAsync(NodeId node);
+
+    /**
+     * Moves all data to these nodes, and removes the others. Returns when the others can be stopped, which takes as long as their
+     * drains. With fewer nodes than the replication factor, each has one replica, and the others return when nodes join.
+     *
+     * <p>It overrules {@code minimumOwners}, and is refused while a member is unreachable. If the call is interrupted or fails, the
+     * drains continue until {@link #cancelDrain}.
+     */
+    default void shrinkTo(List<NodeId> nodes) throws KeplerException, InterruptedException {
+        drainAllBut(nodes);
+        ViewStatus view = status();
+        List<NodeId> leaving = view.members().stream()
+                .map(ViewStatus.Member::id)
+                .filter(id -> !nodes.contains(id))
+                .toList();
+        while (!view.settled() || view.members().stream().anyMatch(member -> leaving.contains(member.id()))) {
+            TimeUnit.MILLISECONDS.sleep(500);
+            view = status();
+            for (ViewStatus.Member member : view.members()) {
+                if (member.state() == ViewStatus.State.ACTIVE && leaving.contains(member.id())) {
+                    throw new UnavailableException("the cluster has not shrunk, because node " + member.label()
+                            + " owns data again. Its drain was cancelled, or it was restarted");
+                }
+            }
+        }
+    }
+
+    /** As {@link #shrinkTo}, but returns when the drains have started. */
+    default void drainAllBut(List<NodeId> nodes) throws KeplerException {
+        Waiting.forResult(Waiting.withoutCallbackExecutor(this).drainAllButAsync(nodes));
+    }
+
+    /** As {@link #drainAllBut}, without blocking. */
+    default CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
+        return CompletableFuture.failedFuture(
+                new PreconditionFailedException(getClass().getName() + " cannot shrink a cluster"));
+    }
 
     /** Makes a draining node an owner again. A departed node that runs may join again. */
     default void cancelDrain(NodeId node) throws KeplerException {

@@ -12,6 +12,7 @@ import io.keplerfs.cli.admin.OwnersCommand;
 import io.keplerfs.cli.admin.RebuildCommand;
 import io.keplerfs.cli.admin.RepairCommand;
 import io.keplerfs.cli.admin.ScrubCommand;
+import io.keplerfs.cli.admin.ShrinkCommand;
 import io.keplerfs.cli.admin.StatusCommand;
 import io.keplerfs.cli.admin.UpgradeCommand;
 import io.keplerfs.cli.admin.WebhookCommand;
@@ -158,6 +159,7 @@ public final class Kepler implements Runnable {
                         new ScrubCommand(environment),
                         new OwnersCommand(environment),
                         new DrainCommand(environment),
+                        new ShrinkCommand(environment),
                         new EvictCommand(environment),
                         new ForceViewCommand(environment),
                         new UpgradeCommand(environment),

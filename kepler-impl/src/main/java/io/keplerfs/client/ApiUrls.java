@@ -37,6 +37,10 @@ final class ApiUrls {
         return path("v1/cluster/members/" + node + "/" + operation);
     }
 
+    static HttpUrl shrink() {
+        return path("v1/cluster/shrink");
+    }
+
     static HttpUrl forceView() {
         return path("v1/cluster/force-view");
     }

@@ -29,6 +29,11 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
     }
 
     @Override
+    public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
+        return change(requests.shrink(nodes));
+    }
+
+    @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
         return change(requests.cancelDrain(node));
     }

@@ -81,6 +81,12 @@ final class RequestFactory {
                 "drain " + node, request(ApiUrls.member(node, "drain")).post(RequestBody.EMPTY));
     }
 
+    GatewayRequest shrink(List<NodeId> kept) {
+        HttpUrl.Builder url = ApiUrls.shrink().newBuilder();
+        parameter(url, "keep", commaSeparated(kept));
+        return changeView("shrink the cluster", request(url.build()).post(RequestBody.EMPTY));
+    }
+
     GatewayRequest cancelDrain(NodeId node) {
         return changeView(
                 "cancel the drain of " + node,

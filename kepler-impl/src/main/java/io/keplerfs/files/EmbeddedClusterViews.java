@@ -27,6 +27,11 @@ record EmbeddedClusterViews(ClusterViews views, AsyncCalls calls)
     }
 
     @Override
+    public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
+        return calls.write((version, patience) -> views.drainAllButAsync(nodes));
+    }
+
+    @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
         return calls.write((version, patience) -> views.cancelDrainAsync(node));
     }

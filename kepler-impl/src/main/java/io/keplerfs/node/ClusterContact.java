@@ -1,7 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.cluster.rpc.Rpc;
-import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  *
  * @param founding still empty when the first health check of a starting node comes
  */
-record ClusterContact(Rpc rpc, Membership membership, Members members, Supplier<Optional<ClusterFounding>> founding) {
+record ClusterContact(Rpc rpc, Membership membership, Members members, Supplier<Optional<ClusterEntry>> founding) {
     /** A health check must answer within a second, also while a member is silent. */
     private static final Duration HEALTH_TIMEOUT = Duration.ofMillis(500);
 
@@ -64,14 +64,14 @@ record ClusterContact(Rpc rpc, Membership membership, Members members, Supplier<
                 all.stream().filter(isSelf).map(MemberInfo::label).findFirst().orElse("");
         return all.stream()
                 .filter(isSelf.negate())
-                .filter(other -> other.label().equals(label) && rpc.reachable(other.id()))
+                .filter(other -> other.ownsData() && other.label().equals(label) && rpc.reachable(other.id()))
                 .findFirst()
                 .map(other -> "node " + other.id() + " at " + other.address().host() + ":"
                         + other.address().gossipPort() + " has the same name " + label
                         + " and still answers. This node takes its place when it is dead. If both are to run, give one of "
                         + "them another NODE_ID and data directory")
                 .or(() -> cluster.map(view -> reasonToWait(view, label)))
-                .or(() -> founding.get().map(ClusterFounding::progress).filter(progress -> !progress.isEmpty()))
+                .or(() -> founding.get().map(ClusterEntry::progress).filter(progress -> !progress.isEmpty()))
                 .orElse("not a member of a cluster yet");
     }
 

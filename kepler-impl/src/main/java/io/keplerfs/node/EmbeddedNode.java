@@ -202,6 +202,10 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public void drain(LongConsumer progress) throws KeplerException, InterruptedException {
+        if (!options.ownsData()) {
+            progress.accept(0);
+            return;
+        }
         ClusterViews views = ClusterAdmin.of(cluster()).views();
         views.drain(id);
         for (ViewStatus now = views.status(); !isDrained(now); now = views.status()) {

@@ -60,7 +60,10 @@ record HealthService(
     /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. Waits for them. */
     Optional<String> unfinishedWork() {
         NodeHealth own = health(false).join();
-        return own.ready() ? redundancy.unfinishedWork().join() : Optional.of(own.reason());
+        if (!own.ready()) {
+            return Optional.of(own.reason());
+        }
+        return views.ownsData() ? redundancy.unfinishedWork().join() : Optional.empty();
     }
 
     /** Why this node serves no call of the application or of a gateway. Empty if it serves. */
@@ -96,7 +99,7 @@ record HealthService(
             return completedFuture(Condition.UNREADY.because(refusal.get()));
         }
         Optional<Ownership> known = views.ownership();
-        if (known.isEmpty() || !known.get().newest().has(rpc.self())) {
+        if (known.isEmpty() || (views.ownsData() && !known.get().newest().has(rpc.self()))) {
             return contact.reasonToBeOutside(known).thenApply(Condition.UNREADY::because);
         }
         Set<NodeId> answering =

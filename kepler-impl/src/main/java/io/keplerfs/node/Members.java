@@ -4,7 +4,7 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.identity.IdentityGuard;
-import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.ClusterMerge;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
@@ -52,8 +52,9 @@ final class Members {
     /** Whether a node that is not in this cluster has called with the name of the member, as its replacement does. */
     boolean hasNamesakeOutside(ViewMember member) {
         return strangers.values().stream()
-                .anyMatch(other ->
-                        other.label().equals(member.label()) && !other.id().equals(member.id()));
+                .anyMatch(other -> other.ownsData()
+                        && other.label().equals(member.label())
+                        && !other.id().equals(member.id()));
     }
 
     private static MemberInfo fromView(ViewMember member) {
@@ -68,6 +69,10 @@ final class Members {
     private void memberChanged(MemberInfo now) {
         MemberInfo earlier = known.put(now.id(), now);
         strangers.remove(now.id());
+        if (!now.ownsData()) {
+            nonOwnerChanged(earlier, now);
+            return;
+        }
         store.write(tables -> {
             if (now.id().equals(store.nodeId())) {
                 IncarnationRecord.keep(tables, now.incarnation());
@@ -77,6 +82,20 @@ final class Members {
             return null;
         });
         report(earlier, now);
+    }
+
+    /** Such a node has a new id at each start, so nothing is kept of it. */
+    private void nonOwnerChanged(@Nullable MemberInfo earlier, MemberInfo now) {
+        if (!isLiving(now)) {
+            known.remove(now.id());
+        }
+        if (earlier != null || isLiving(now)) {
+            report(earlier, now);
+        }
+    }
+
+    static boolean isLiving(MemberInfo member) {
+        return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT;
     }
 
     /**
@@ -99,12 +118,7 @@ final class Members {
 
     /** Answers the membership, and passes on what it reports. */
     record Host(
-            Loop loop,
-            DiskWatch disk,
-            Members members,
-            IdentityGuard guard,
-            ClusterFounding founding,
-            ClusterMerge merge)
+            Loop loop, DiskWatch disk, Members members, IdentityGuard guard, ClusterEntry founding, ClusterMerge merge)
             implements Membership.Host {
         @Override
         public ClusterCard card() {

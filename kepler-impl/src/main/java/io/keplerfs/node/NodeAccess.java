@@ -75,7 +75,7 @@ final class NodeAccess implements SignedLink.Signer {
     /** Members of other zones come first, because they are less likely to fail together with this node. */
     private Stream<NodeAddress> fallbacks(Membership membership) {
         return membership.members().stream()
-                .filter(member -> member.state() != MemberState.LEFT)
+                .filter(member -> member.ownsData() ? member.state() != MemberState.LEFT : Members.isLiving(member))
                 .sorted(Comparator.comparing((MemberInfo member) -> member.state() != MemberState.ALIVE)
                         .thenComparing(member -> member.zone().equals(options.zone())))
                 .map(MemberInfo::address);

@@ -127,6 +127,8 @@ final class NodeMonitor implements ClusterMonitor {
         Optional<Ownership> known = views.ownership();
         if (known.isEmpty()) {
             return Role.JOINING;
+        } else if (member.weight() == 0) {
+            return Role.STATELESS;
         }
         View newest = known.get().newest();
         Optional<ViewMember> inView = newest.member(member.id());

@@ -35,9 +35,11 @@ import io.keplerfs.cluster.replication.ChunkWriter;
 import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.run.Run;
+import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.ClusterMerge;
 import io.keplerfs.cluster.view.LevelAdmin;
+import io.keplerfs.cluster.view.NonOwnerEntry;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Release;
@@ -77,6 +79,9 @@ import java.util.function.Supplier;
  * <p>Those come from {@link NodeStartup} in a real node and from the simulator in tests, so both run the same wiring.
  */
 public final class NodeParts {
+    /** About 5 MB. The owners find by comparison what a node without data has dropped, as they do after its end. */
+    private static final long MOST_TASKS_IN_MEMORY = 10_000;
+
     private final Environment environment;
     private final Policy policy;
     private final Loop loop;
@@ -98,7 +103,7 @@ public final class NodeParts {
     private final Repair repair;
 
     /** Empty until the start, because the founding needs the ports of this node. */
-    private volatile Optional<ClusterFounding> founding = Optional.empty();
+    private volatile Optional<ClusterEntry> founding = Optional.empty();
 
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
@@ -147,6 +152,7 @@ public final class NodeParts {
      * @param expectedNodes number of nodes that found a cluster together, 0 for a majority of the seeds
      * @param foundAfter time after which a seed no longer waits for the others
      * @param syncs whether the store survives a power cut
+     * @param ownsData false if the node stays out of the views. Its store must then be a new one
      */
     public record Policy(
             ViewPolicy views,
@@ -154,7 +160,8 @@ public final class NodeParts {
             RetentionTimes retention,
             int expectedNodes,
             Duration foundAfter,
-            boolean syncs) {}
+            boolean syncs,
+            boolean ownsData) {}
 
     /** Must be called before any message can arrive, and not on the loop. */
     public NodeParts(Environment environment, Policy policy) {
@@ -170,10 +177,11 @@ public final class NodeParts {
         disk = new DiskWatch(loop, store);
         rpc = new NodeRpc(
                 store.nodeId(), loop, disk, environment.transport(), this::findMember, this::refuses, this::guard);
-        views = new Views(loop, rpc, store, release);
+        views = new Views(loop, rpc, store, release, policy.ownsData());
         members = new Members(store, views, environment.listeners());
         views.load();
-        queue = new ReplicationQueue(loop, rpc, store, this::allMembers);
+        queue = new ReplicationQueue(
+                loop, rpc, store, this::allMembers, policy.ownsData() ? Long.MAX_VALUE : MOST_TASKS_IN_MEMORY);
 
         registers = buildRegisters();
         tombstoneSweep = buildTombstoneSweep();
@@ -366,8 +374,10 @@ public final class NodeParts {
                 policy.expectedNodes(),
                 policy.foundAfter(),
                 local.keys().weakness());
-        ClusterFounding founder = new ClusterFounding(
-                loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged);
+        ClusterEntry founder = policy.ownsData()
+                ? new ClusterFounding(
+                        loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged)
+                : new NonOwnerEntry(loop, rpc, views, membership);
         founding = Optional.of(founder);
         ClusterMerge merge =
                 new ClusterMerge(loop, views, proposer, new Survivors(loop, store, views, membership::seeds));

@@ -15,7 +15,6 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
-import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -215,7 +214,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
         return !refuses(node)
                 && addressBook
                         .apply(node)
-                        .filter(member -> member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT)
+                        .filter(Members::isLiving)
                         .filter(member -> transport.reachable(peer(member)))
                         .isPresent();
     }
@@ -223,6 +222,11 @@ final class NodeRpc implements Rpc, Transport.Handler {
     @Override
     public String nameOf(NodeId node) {
         return addressBook.apply(node).map(MemberInfo::label).orElse(node.toString());
+    }
+
+    @Override
+    public boolean ownsData(NodeId node) {
+        return addressBook.apply(node).map(MemberInfo::ownsData).orElse(true);
     }
 
     private static Peer peer(MemberInfo member) {

@@ -98,8 +98,8 @@ final class NodeStartup {
     }
 
     /** @param retention retention times, which must be the same on all nodes of the cluster */
-    NodeStartup(KeplerOptions options, RetentionTimes retention) {
-        this.options = options;
+    NodeStartup(KeplerOptions given, RetentionTimes retention) {
+        this.options = given.ownsData() ? given : NonOwnerStore.usedBy(given);
         this.retention = retention;
         this.threads = new NodeThreads(options.label());
         this.flight = new FlightEvents(options.label());
@@ -271,7 +271,8 @@ final class NodeStartup {
                 retention,
                 options.expectedNodes(),
                 options.foundAfter(),
-                options.fsync() || options.store().isPresent());
+                options.fsync() || options.store().isPresent(),
+                options.ownsData());
         NodeParts parts = new NodeParts(environment, policy);
         built = parts;
         parts.queue().watch(flight::beginRepair);
@@ -374,7 +375,7 @@ final class NodeStartup {
                 store.nodeId(),
                 options.label(),
                 options.zone(),
-                options.weight(),
+                options.ownsData() ? options.weight() : 0,
                 address,
                 incarnation,
                 MemberState.ALIVE);

@@ -100,6 +100,11 @@ final class NodeViews implements ClusterViews {
     }
 
     @Override
+    public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
+        return viewAdmin.drainAllBut(nodes).thenAccept(agreed -> {});
+    }
+
+    @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
         return viewAdmin.cancelDrain(node).thenAccept(agreed -> {});
     }

@@ -18,7 +18,6 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.Contact;
-import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.net.URI;
 import java.time.Duration;
@@ -50,7 +49,9 @@ record StatusService(
         Optional<Ownership> ownership = views.ownership();
         Set<NodeId> all = new LinkedHashSet<>();
         all.add(rpc.self());
-        membership.members().forEach(info -> all.add(info.id()));
+        membership.members().stream()
+                .filter(info -> info.ownsData() || Members.isLiving(info))
+                .forEach(info -> all.add(info.id()));
         ownership.ifPresent(known -> all.addAll(known.allMembers()));
         Membership.Report report = membership.report();
         return describe(all, report.contacts())
@@ -125,7 +126,7 @@ record StatusService(
     @Override
     public Set<NodeId> peers() {
         return membership.members().stream()
-                .filter(member -> member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT)
+                .filter(Members::isLiving)
                 .map(MemberInfo::id)
                 .collect(Collectors.toSet());
     }

@@ -380,6 +380,8 @@ final class JavaCalls {
                 call("ClusterViews.status", node -> node.admin.views().status()),
                 refused("ClusterViews.drain", node -> node.admin.views().drain(self(node))),
                 call("ClusterViews.cancelDrain", node -> node.admin.views().cancelDrain(self(node))),
+                call("ClusterViews.shrinkTo", node -> node.admin.views().shrinkTo(List.of(self(node)))),
+                call("ClusterViews.drainAllBut", node -> node.admin.views().drainAllBut(List.of(self(node)))),
                 refused("ClusterViews.evict", node -> node.admin.views().evict(self(node))),
                 refused("ClusterViews.force", node -> node.admin.views().force(List.of(self(node)))),
                 call("ClusterRepair.status", node -> node.admin.repair().status()),

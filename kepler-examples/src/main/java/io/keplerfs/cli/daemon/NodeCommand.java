@@ -206,7 +206,7 @@ public final class NodeCommand implements Callable<Integer> {
                 "  s3        " + node.s3Uri().map(URI::toString).orElse("(off)"),
                 "  gossip    " + (isAlone ? "(off)" : seed + "   start the next node with SEEDS=" + seed),
                 "  transfer  " + (isAlone ? "(off)" : host + ":" + address.transferPort()),
-                "  data      " + Visible.name(data.toString()),
+                "  data      " + (options.ownsData() ? Visible.name(data.toString()) : "(none, as OWNS_DATA says)"),
                 "  access    " + access(options),
                 "Store a file:  kepler put FILE my-bucket/ --create-bucket --url " + url,
                 "Show status:   kepler status --url " + url,

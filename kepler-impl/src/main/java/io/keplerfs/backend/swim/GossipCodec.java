@@ -254,8 +254,8 @@ final class GossipCodec {
             throw new IllegalArgumentException("a zone has at most " + MAX_ZONE_CHARACTERS
                     + " printable characters, not " + member.zone().length());
         }
-        if (member.weight() < 1 || member.weight() > MAX_WEIGHT) {
-            throw new IllegalArgumentException("weight is " + member.weight() + ", allowed are 1 to " + MAX_WEIGHT);
+        if (member.weight() < 0 || member.weight() > MAX_WEIGHT) {
+            throw new IllegalArgumentException("weight is " + member.weight() + ", allowed are 0 to " + MAX_WEIGHT);
         }
         if (member.incarnation() < 0 || member.incarnation() > MAX_INCARNATION) {
             throw new IllegalArgumentException(

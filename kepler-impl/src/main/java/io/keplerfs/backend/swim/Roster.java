@@ -156,7 +156,9 @@ final class Roster {
      */
     void addDead(Claim claim, long nowNanos) {
         long ageNanos = TimeUnit.MINUTES.toNanos(claim.ageMinutes());
-        if (others.size() >= MAX_MEMBERS || ageNanos >= timings.deadMemory().toNanos()) {
+        if (others.size() >= MAX_MEMBERS
+                || !claim.member().ownsData()
+                || ageNanos >= timings.deadMemory().toNanos()) {
             return;
         }
         MemberRecord member = new MemberRecord(claim.member(), claim.by(), nowNanos - ageNanos);
@@ -299,7 +301,8 @@ final class Roster {
     void forgetOld(long nowNanos) {
         Set<MemberRecord> forgotten = new HashSet<>();
         for (MemberRecord member : deadOrLeft.values()) {
-            boolean left = member.info.state() == MemberState.LEFT;
+            // A node without data has a new id at each start, so thousands of dead ones would pile up.
+            boolean left = member.info.state() == MemberState.LEFT || !member.info.ownsData();
             long memoryNanos = (left ? timings.leftMemory() : timings.deadMemory()).toNanos();
             if (nowNanos - member.sinceNanos >= memoryNanos) {
                 forgotten.add(member);

@@ -33,6 +33,8 @@ public record ClusterSnapshot(
         JOINING,
         ACTIVE,
         DRAINING,
+        /** It serves calls, and never owns data. */
+        STATELESS,
         /** It was drained or evicted. */
         GONE
     }

@@ -70,6 +70,7 @@ public final class ReplicationQueue {
     private final Store store;
     private final Supplier<Set<NodeId>> targets;
     private final StoredTasks rows;
+    private final long mostTasks;
     private final QueueCounts counts;
     private final AbsentTargets absent;
     private final Map<String, Handler> handlers = new HashMap<>();
@@ -111,6 +112,12 @@ public final class ReplicationQueue {
 
     /** @param targets the nodes to serve, called on the loop */
     public ReplicationQueue(Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> targets) {
+        this(loop, rpc, store, targets, Long.MAX_VALUE);
+    }
+
+    /** @param mostTasks {@link #add} drops its tasks while so many wait */
+    public ReplicationQueue(Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> targets, long mostTasks) {
+        this.mostTasks = mostTasks;
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
@@ -214,6 +221,9 @@ public final class ReplicationQueue {
      */
     public CompletableFuture<Void> add(List<QueueRow> tasks) {
         CompletableFuture<Void> added = CompletableFuture.completedFuture(null);
+        if (counts.waiting() >= mostTasks) {
+            return added;
+        }
         for (List<QueueRow> some : Lists.partition(tasks, ADDED_TOGETHER)) {
             added = added.thenCompose(before -> store.write(tables -> rows.enqueue(tables, some)))
                     .thenRun(this::wakeUp);

@@ -57,6 +57,11 @@ public interface Rpc {
      */
     boolean reachable(NodeId node);
 
+    /** False for a node that is known to own no data, and so is in no view. */
+    default boolean ownsData(NodeId node) {
+        return true;
+    }
+
     /** Returns whether a node was put back to an earlier state and has not healed yet. It is not reachable then. */
     default boolean hasForgotten(NodeId node) {
         return false;

@@ -9,6 +9,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>See docs/internals/protocol.md#bootstrapping-a-cluster.
  */
-public final class ClusterFounding {
+public final class ClusterFounding implements ClusterEntry {
     /**
      * Tells when this node founds a cluster.
      *
@@ -77,6 +78,9 @@ public final class ClusterFounding {
     /** The last question for its release to each node that this one has met while it had no cluster. */
     private final Map<NodeId, CompletableFuture<Optional<Release>>> releasesMet = new HashMap<>();
 
+    /** Nodes without data that have greeted this one while it had no cluster. They have no vote, also as seeds. */
+    private final Set<NodeId> nonOwnersMet = new HashSet<>();
+
     private volatile boolean hasData;
     private volatile String progress = "";
     /** The member at which this node has met its cluster. Null if it founded the cluster, or has restarted since. */
@@ -101,6 +105,7 @@ public final class ClusterFounding {
     }
 
     /** Starts to found or to look for a cluster. Call it on the loop, once, after {@link Views#load}. */
+    @Override
     public void start() {
         views.onChange(ownership -> cardChanged.run());
         watchForData();
@@ -138,6 +143,7 @@ public final class ClusterFounding {
      * Asks the member at which this node has met its cluster for the view. Empty if the member does not answer or is in
      * another cluster, and if this node has met none. Thread-safe.
      */
+    @Override
     public CompletableFuture<Optional<View>> viewToJoin(Duration timeout) {
         UUID joining = views.clusterId().orElse(null);
         NodeId member = metAt;
@@ -162,7 +168,9 @@ public final class ClusterFounding {
                     + rules.obstacle().get();
             return;
         }
-        List<Membership.Seed> seeds = rules.known().get();
+        List<Membership.Seed> seeds = rules.known().get().stream()
+                .filter(seed -> seed.node().filter(nonOwnersMet::contains).isEmpty())
+                .toList();
         if (rules.seeds().isEmpty()
                 && rules.expectedNodes() <= 1
                 && seeds.stream().allMatch(this::isSelf)) {
@@ -259,6 +267,7 @@ public final class ClusterFounding {
     }
 
     /** Tells operators what a node without a cluster waits for. Empty before it looks for one. Thread-safe. */
+    @Override
     public String progress() {
         return views.clusterId().isEmpty() ? progress : "";
     }
@@ -293,6 +302,7 @@ public final class ClusterFounding {
     }
 
     /** Returns what this node tells other nodes about its cluster. Thread-safe. */
+    @Override
     public ClusterCard card() {
         return views.ownership()
                 .map(ownership -> new ClusterCard(
@@ -305,10 +315,13 @@ public final class ClusterFounding {
     }
 
     /** Is told about a node of another cluster or of none. Call it on the loop. */
+    @Override
     public void met(MemberInfo other, ClusterCard theirs) {
         UUID theirId = theirs.clusterId().orElse(null);
         UUID myId = views.clusterId().orElse(null);
-        if (myId == null) {
+        if (myId == null && !other.ownsData()) {
+            nonOwnersMet.add(other.id());
+        } else if (myId == null) {
             vote.hear(other.id(), theirs);
             askForRelease(other.id());
         }

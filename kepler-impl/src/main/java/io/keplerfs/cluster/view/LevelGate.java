@@ -40,8 +40,9 @@ final class LevelGate {
     Map<NodeId, MemberInfo> filter(View view, Map<NodeId, MemberInfo> nodes, Runnable admitted) {
         promised.keySet().removeIf(id -> view.has(id) || !nodes.containsKey(id));
         for (MemberInfo node : nodes.values()) {
-            boolean wanted =
-                    node.state() == MemberState.ALIVE && !view.departed().contains(node.id());
+            boolean wanted = node.state() == MemberState.ALIVE
+                    && node.ownsData()
+                    && !view.departed().contains(node.id());
             if (wanted && !admits(view, node) && asking.add(node.id())) {
                 ask(view, node, admitted);
             }

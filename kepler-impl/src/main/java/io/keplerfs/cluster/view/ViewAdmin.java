@@ -44,9 +44,41 @@ public record ViewAdmin(
                 return current;
             }
             ViewMember member = required(current, node);
-            requireEnoughWithout(member, current, "drained");
+            if (!policy.allowsDrain(node, current)) {
+                throw tooFewWithout(member, current, "drained");
+            }
             return current.successor(draining(current, node, true));
         });
+    }
+
+    /** Drains all other members in one view, however few remain. Completes when the view is agreed. */
+    public CompletableFuture<View> drainAllBut(List<NodeId> nodes) {
+        Set<NodeId> kept = new LinkedHashSet<>(nodes);
+        return proposer.request(TIMEOUT, current -> {
+            if (kept.isEmpty()) {
+                throw new PreconditionFailedException("name at least one node that keeps the data");
+            }
+            for (NodeId node : kept) {
+                required(current, node);
+            }
+            List<ViewMember> next = current.members().stream()
+                    .map(member -> member.withDraining(!kept.contains(member.id())))
+                    .toList();
+            if (!next.equals(current.members())) {
+                requireAllAnswer(current);
+            }
+            return current.successor(next);
+        });
+    }
+
+    /** With an absent member, a drain would never end, or leave the files without a majority. */
+    private void requireAllAnswer(View view) throws PreconditionFailedException {
+        for (ViewMember member : view.members()) {
+            if (!rpc.reachable(member.id())) {
+                throw new PreconditionFailedException("the cluster cannot shrink while node " + member.label()
+                        + " is unreachable. Start it again, with an empty directory if its disk is lost");
+            }
+        }
     }
 
     /**
@@ -110,7 +142,9 @@ public record ViewAdmin(
                             ? ". It has taken the place of the dead node of that name, which needs no eviction"
                             : ". Drain it to remove a live node, or stop it and wait until it counts as dead"));
         }
-        requireEnoughWithout(member, current, "evicted");
+        if (!policy.allowsWithout(node, current)) {
+            throw tooFewWithout(member, current, "evicted");
+        }
         return current.successor(without(current, node));
     }
 
@@ -149,21 +183,19 @@ public record ViewAdmin(
 
     private boolean hasReplaced(ViewMember member, View current) {
         return membership.get().stream()
-                .anyMatch(other ->
-                        other.label().equals(member.label()) && !current.has(other.id()) && NextView.isDead(other));
+                .anyMatch(other -> other.ownsData()
+                        && other.label().equals(member.label())
+                        && !current.has(other.id())
+                        && NextView.isDead(other));
     }
 
-    private void requireEnoughWithout(ViewMember member, View current, String change)
-            throws PreconditionFailedException {
-        if (current.owners().equals(List.of(member.id()))) {
-            throw new PreconditionFailedException("node " + member.label() + " cannot be " + change
-                    + ": it is the only node that owns data. Add a node first");
-        }
-        if (!policy.allowsWithout(member.id(), current)) {
-            throw new PreconditionFailedException("node " + member.label() + " cannot be " + change + ": "
-                    + (current.owners().size() - 1) + " owners would remain for " + current.replication()
-                    + " copies. Add a node first, or allow fewer copies with MINIMUM_OWNERS (minimumOwners)");
-        }
+    private static PreconditionFailedException tooFewWithout(ViewMember member, View current, String change) {
+        String reason = current.owners().size() == 1
+                ? "it is the only node that owns data. Add a node first"
+                : (current.owners().size() - 1) + " owners would remain for " + current.replication()
+                        + " copies. Add a node first, or allow fewer copies with MINIMUM_OWNERS (minimumOwners). "
+                        + "While all nodes run, 'kepler shrink' (shrinkTo) also removes some";
+        return new PreconditionFailedException("node " + member.label() + " cannot be " + change + ": " + reason);
     }
 
     /**

@@ -12,6 +12,12 @@ import java.util.OptionalInt;
  * @param minimumOwners owners that must remain when a member is drained or evicted. Empty: as many as copies
  */
 public record ViewPolicy(Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners) {
+    /** Two owners that wait for a third may become one again. A refusal would leave the other without a majority. */
+    boolean allowsDrain(NodeId member, View view) {
+        return allowsWithout(member, view)
+                || (minimumOwners.isEmpty() && view.owners().size() == 2 && view.replication() > 2);
+    }
+
     /** Whether enough owners remain without this member. */
     boolean allowsWithout(NodeId member, View view) {
         boolean owns = view.owners().contains(member);

@@ -39,6 +39,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
 
     private final Loop loop;
     private final NodeId self;
+    private final boolean ownsData;
     private final Store store;
     private final StoredOwnership stored;
     private final ViewGossip gossip;
@@ -68,6 +69,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     }
 
     public Views(Loop loop, Rpc rpc, Store store, Release release) {
+        this(loop, rpc, store, release, true);
+    }
+
+    public Views(Loop loop, Rpc rpc, Store store, Release release, boolean ownsData) {
+        this.ownsData = ownsData;
         this.loop = loop;
         this.self = rpc.self();
         this.store = store;
@@ -101,6 +107,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** The releases of this node and of the others. Thread-safe. */
     public Releases releases() {
         return releases;
+    }
+
+    /** False if this node only follows the views, and is never in one. Thread-safe. */
+    public boolean ownsData() {
+        return ownsData;
     }
 
     LevelPromise promise() {

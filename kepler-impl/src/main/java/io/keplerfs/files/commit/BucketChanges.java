@@ -3,6 +3,7 @@ package io.keplerfs.files.commit;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -311,7 +312,7 @@ public final class BucketChanges {
                 .thenApply(known -> value);
     }
 
-    /** Completes with the time of the highest ballot of all nodes. Empty if one has not confirmed. */
+    /** Completes with the time of the highest ballot of all nodes. Empty if one that may own data has not confirmed. */
     CompletableFuture<Optional<Long>> tell(String name, RegisterValue value, long ballotTime) {
         Set<NodeId> others = new TreeSet<>(peers.get());
         node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
@@ -321,17 +322,21 @@ public final class BucketChanges {
                 .text(name)
                 .bytes(value.encode())
                 .int64(ballotTime);
+        Set<NodeId> awaited = Sets.newConcurrentHashSet(Sets.filter(others, node.rpc()::ownsData));
         Queue<Long> times = new ConcurrentLinkedQueue<>(List.of(ballotTime));
         return Futures.all(
                         others.stream().filter(node.rpc()::reachable).toList(),
                         other -> node.rpc()
-                                .ask(other, message, CONFIRM_TIMEOUT, answer -> times.add(answer.int64()))
+                                .ask(
+                                        other,
+                                        message,
+                                        CONFIRM_TIMEOUT,
+                                        answer -> times.add(answer.int64()) && awaited.remove(other))
                                 .exceptionally(silent -> {
                                     tellAgain(other, message, BucketCatalog.CACHE_TIME);
                                     return false;
                                 }))
-                .thenApply(
-                        ended -> times.size() > others.size() ? Optional.of(Collections.max(times)) : Optional.empty());
+                .thenApply(ended -> awaited.isEmpty() ? Optional.of(Collections.max(times)) : Optional.empty());
     }
 
     /** A node that was only paused would otherwise follow its cache for the rest of this time. */

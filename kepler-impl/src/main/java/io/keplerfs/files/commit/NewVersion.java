@@ -73,6 +73,7 @@ public final class NewVersion implements HistoryEdit {
     public boolean isBlind() {
         return condition.isNone()
                 && !isDelete()
+                && buckets.isAwaitedByChanges()
                 && buckets.isFresh(key.bucket())
                 && !buckets.known(key.bucket()).keepsVersions();
     }

@@ -94,7 +94,7 @@ public final class WriteForwarder {
     }
 
     private CompletableFuture<Done> commitHere(NewVersion edit, Terms terms) {
-        return buckets.requireSpace(edit.key.bucket(), terms.timeout())
+        return buckets.requireForCommit(edit.key.bucket(), terms.timeout())
                 .thenCompose(record -> record.keepsVersions()
                         ? history.add(edit, terms)
                         : history.commit(edit.key, edit.id, edit, terms))

@@ -140,8 +140,25 @@ public final class BucketCatalog {
 
     /** As {@link #require}, for the bucket with this space. Fails with {@link NotFoundException} if a namesake has taken its place. */
     public CompletableFuture<BucketRecord> requireSpace(String space, Duration timeout) {
+        return requireSpace(space, bucket -> require(bucket, timeout));
+    }
+
+    /** As {@link #requireSpace}, for a write that must follow each change of the bucket that has been acknowledged. */
+    public CompletableFuture<BucketRecord> requireForCommit(String space, Duration timeout) {
+        return isAwaitedByChanges() || space.startsWith(PartUploadName.PARTS)
+                ? requireSpace(space, timeout)
+                : requireSpace(space, bucket -> newest(bucket, timeout));
+    }
+
+    /** Whether a change of a bucket waits until this node has heard it. Nobody waits for a node that is in no view. */
+    public boolean isAwaitedByChanges() {
+        return versions.views().ownsData();
+    }
+
+    private static CompletableFuture<BucketRecord> requireSpace(
+            String space, Function<String, CompletableFuture<BucketRecord>> lookUp) {
         String bucket = space.startsWith(PartUploadName.PARTS) ? space : BucketNames.bucketOf(space);
-        return require(bucket, timeout)
+        return lookUp.apply(bucket)
                 .thenCompose(record -> bucket.startsWith(PartUploadName.PARTS) || record.hasSpace(space)
                         ? completedFuture(record)
                         : failedFuture(deletedMeanwhile(bucket)));
@@ -184,7 +201,7 @@ public final class BucketCatalog {
     }
 
     public CompletableFuture<BucketRecord> require(String bucket, Consistency consistency, Duration timeout) {
-        return consistency == Consistency.LOCAL ? requireLocal(bucket, timeout) : require(bucket, timeout);
+        return versions.isLocal(consistency) ? requireLocal(bucket, timeout) : require(bucket, timeout);
     }
 
     /** Completes with the register of a file. Fails like {@link #require}. */

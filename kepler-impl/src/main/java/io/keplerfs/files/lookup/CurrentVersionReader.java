@@ -31,14 +31,19 @@ public record CurrentVersionReader(
         SeenVersions seen,
         HistoryReader history) {
 
+    /** A node without data would find every file missing, so it asks the owners. */
+    boolean isLocal(Consistency consistency) {
+        return consistency == Consistency.LOCAL && views.ownsData();
+    }
+
     /** Completes on any thread, also on the caller's. */
     public CompletableFuture<RegisterValue> read(RegisterKey key, Consistency consistency, Duration timeout) {
-        return consistency == Consistency.LOCAL ? local(key) : newest(key, timeout, registers::readOnAnyThread);
+        return isLocal(consistency) ? local(key) : newest(key, timeout, registers::readOnAnyThread);
     }
 
     /** As {@link #read}, but the value may lack all behind its summary. {@link StoredVersion#listed} reads it. */
     public CompletableFuture<RegisterValue> summary(RegisterKey key, Consistency consistency, Duration timeout) {
-        return consistency == Consistency.LOCAL
+        return isLocal(consistency)
                 ? disk.readSummary(key, tables -> localValue(tables, key))
                 : newest(key, timeout, registers::readSummary);
     }

@@ -97,7 +97,7 @@ public record Lister(
 
     private CompletableFuture<ListResult> entries(
             String bucket, BucketRecord record, Consistency consistency, Fold fold, String after, int limit) {
-        return consistency == Consistency.LOCAL
+        return versions.isLocal(consistency)
                 ? disk.read(tables -> local(tables, record.space(bucket), record, fold, after, Math.min(limit, BATCH)))
                 : reader.listVisible(
                         record.space(bucket), record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);

@@ -36,7 +36,8 @@ public record FileWriter(
         QuotaGuard quotas) {
     /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
     public CompletableFuture<FileInfo> put(
-            String bucket, String key, UploadSource source, PutOptions options, Patience patience) {
+            String bucket, String key, UploadSource source, PutOptions asked, Patience patience) {
+        PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         long begunNanos = loop.nanoTime();
         Supplier<CompletableFuture<?>> sameBucket =
                 () -> committer.requireBucketFromBefore(begunNanos, bucket, options);
@@ -73,9 +74,10 @@ public record FileWriter(
             String bucket,
             String key,
             Manifest.Inline content,
-            PutOptions options,
+            PutOptions asked,
             VersionId version,
             Patience patience) {
+        PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return committer
                 .findRegister(bucket, key, options.durability(), options.timeout())
                 .thenCompose(register -> room.require(register, content.unchecked().length, options)
@@ -105,6 +107,11 @@ public record FileWriter(
                                 options, done, done.acked().size(), Set.of(), Set.of())));
     }
 
+    /** A node without data has no disk on which a fast write could wait. */
+    private boolean mustReachOwners(Durability durability) {
+        return durability == Durability.FAST && !versions.views().ownsData();
+    }
+
     /** Deletes with the default options. Completes with whether there was a file. */
     CompletableFuture<Boolean> delete(String bucket, String key) {
         return registers
@@ -114,7 +121,8 @@ public record FileWriter(
 
     /** Completes with whether there was a file. */
     public CompletableFuture<Boolean> delete(
-            String bucket, String key, DeleteOptions options, VersionId version, Patience patience) {
+            String bucket, String key, DeleteOptions asked, VersionId version, Patience patience) {
+        DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return committer
                 .findRegister(bucket, key, options.durability(), options.timeout())
                 .thenCompose(register -> quotas.noted(register, delete(register, options, version, patience)));

@@ -129,7 +129,6 @@ class GossipCodecTest {
         refused(with("l".repeat(64), "z", 1, 4000, 1), "label");
         refused(with("l", "z".repeat(64), 1, 4000, 1), "zone");
         refused(with("l", "line\nbreak", 1, 4000, 1), "zone");
-        refused(with("l", "z", 0, 4000, 1), "weight");
         refused(with("l", "z", 101, 4000, 1), "weight");
         refused(with("l", "z", 1, 0, 1), "gossip port");
         refused(with("l", "z", 1, 4000, -1), "incarnation");

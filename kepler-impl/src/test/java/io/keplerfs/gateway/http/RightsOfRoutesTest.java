@@ -53,6 +53,7 @@ class RightsOfRoutesTest {
                     "/v1/cluster/members/{node}/drain",
                     "/v1/cluster/members/{node}/evict",
                     "/v1/cluster/force-view",
+                    "/v1/cluster/shrink",
                     "/v1/cluster/upgrade/hold",
                     "/v1/cluster/upgrade/finish",
                     "/v1/mirrors/{bucket}/{target}",

@@ -196,7 +196,7 @@ final class RandomClient {
                     ? bucket(node).putAsync(history.key, call.content, options)
                     : bucket(node).putAsync(history.key, new ByteArrayInputStream(call.content), options);
         }
-        await(node, call, put, fast);
+        await(node, call, put, fast && node.ownsData);
     }
 
     /** Copies a version that others may replace meanwhile, as a whole or as two pieces. */
@@ -315,7 +315,7 @@ final class RandomClient {
     private void fast(WholeNode node) {
         KeyHistory history = fast;
         WholeNode home = fastNode;
-        if (history == null || home == null || history.isFull() || home.destroyed) {
+        if (history == null || home == null || history.isFull() || home.destroyed || (!home.ownsData && !home.isUp())) {
             history = world.fastKey("fast-" + name + "-" + fastFiles++);
             home = node;
             fast = history;
@@ -335,7 +335,7 @@ final class RandomClient {
                 // file.
                 boolean waits = at.onDisk(tables -> tables.pendingWrites(WholeSimulation.BUCKET)).stream()
                         .anyMatch(intent -> intent.key().key().equals(file.key));
-                call.result = waits ? call.result : Result.NOTHING;
+                call.result = waits || !at.ownsData ? call.result : Result.NOTHING;
             });
             return;
         }

@@ -74,6 +74,9 @@ final class WholeNode {
     RetentionTimes retention = WholeSimulation.AGES;
     /** For the next start. */
     Release release = Release.THIS;
+    /** Set before the first start. A node without data has only one life. */
+    boolean ownsData = true;
+
     /** The member whose label it has from the next start on. */
     WholeNode labelOf = this;
     /** Whether it goes on after it has found no twin. */
@@ -157,7 +160,7 @@ final class WholeNode {
     }
 
     void start() {
-        if (isUp() || destroyed) {
+        if (isUp() || destroyed || (!ownsData && lives > 0)) {
             return;
         }
         lives++;
@@ -221,10 +224,12 @@ final class WholeNode {
                         retention,
                         0,
                         Duration.ofSeconds(30),
-                        true),
+                        true,
+                        ownsData),
                 release);
         NodeAddress address = new NodeAddress("host" + number, 0, 1, 1);
-        MemberInfo self = new MemberInfo(id, labelOf.name(), "", 1, address, incarnation, MemberState.ALIVE);
+        MemberInfo self =
+                new MemberInfo(id, labelOf.name(), "", ownsData ? 1 : 0, address, incarnation, MemberState.ALIVE);
         List<MemberInfo> known =
                 store.read(tables -> NodeParts.known(tables, self)).join();
         try {

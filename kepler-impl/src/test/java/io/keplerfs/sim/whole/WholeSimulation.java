@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Runs one seed: three to five whole nodes, clients that read and write a few files, and faults of every kind.
@@ -81,6 +82,7 @@ final class WholeSimulation {
     private final ContentGenerator contents = new ContentGenerator();
     private final Duration length;
     private final List<WholeNode> nodes = new ArrayList<>();
+    private final List<WholeNode> nonOwners = new ArrayList<>();
     private final List<RandomClient> clients = new ArrayList<>();
     private final List<KeyHistory> histories = new ArrayList<>();
     private final KeyHistory[] keys = new KeyHistory[KEYS];
@@ -127,11 +129,24 @@ final class WholeSimulation {
         }
     }
 
-    private WholeNode addNode() {
-        WholeNode node = new WholeNode(
+    private WholeNode newNode(int number) {
+        return new WholeNode(
                 new WholeNode.World(loop, trace, network, membership, faults, bug, EVICT_AFTER, CONFLICTS_KEPT, nodes),
-                nodes.size(),
-                nodes.isEmpty());
+                number,
+                number == 0);
+    }
+
+    /** Starts a member without data, which clients call like any other node. */
+    WholeNode startNonOwner() {
+        WholeNode node = newNode(1000 + nonOwners.size());
+        node.ownsData = false;
+        nonOwners.add(node);
+        node.start();
+        return node;
+    }
+
+    private WholeNode addNode() {
+        WholeNode node = newNode(nodes.size());
         nodes.add(node);
         whenNodeIsAdded.accept(node);
         return node;
@@ -225,6 +240,9 @@ final class WholeSimulation {
         }
         boolean nothingLost = nodes.stream().noneMatch(node -> node.destroyed);
         if (nothingLost && !faults.counts().containsKey("quarantined chunks")) {
+            // The hints of a member without data end with it, so the owners must find the gaps by comparison.
+            becomesTrue(
+                    () -> nonOwners.isEmpty() || invariants.missingCopies(false).isEmpty(), AGREED_WITHIN);
             // Before the reads below, because they repair missing copies.
             invariants.everyLiveChunkHasItsCopies(false);
         }
@@ -389,7 +407,9 @@ final class WholeSimulation {
     }
 
     Optional<WholeNode> someNode(SplittableRandom random) {
-        List<WholeNode> up = nodes.stream().filter(WholeNode::isServing).toList();
+        List<WholeNode> up = Stream.concat(nodes.stream(), nonOwners.stream())
+                .filter(WholeNode::isServing)
+                .toList();
         return up.isEmpty() ? Optional.empty() : Optional.of(up.get(random.nextInt(up.size())));
     }
 

@@ -36,6 +36,11 @@ final class ViewRoutes {
         change(exchange, node(target.key()), views::drainAsync);
     }
 
+    void shrink(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("keep");
+        change(exchange, nodes(target.query().text("keep").orElse("")), views::drainAllButAsync);
+    }
+
     void cancelDrain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         change(exchange, node(target.key()), views::cancelDrainAsync);

@@ -1,0 +1,182 @@
+package io.keplerfs.sim.whole;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.Consistency;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cluster.view.Release;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a member without data does while the cluster changes around it, in virtual time. */
+class NonOwnerStoriesTest {
+    private static final String LARGE = "x".repeat(2 * WholeNode.CHUNK);
+
+    private ClustersApart world = new ClustersApart(1, List.of(3));
+
+    private WholeNode owner(int number) {
+        return world.nodes.get(number);
+    }
+
+    private WholeNode startNonOwner(WholeNode... unreachable) {
+        WholeNode node = world.newNode(false);
+        node.ownsData = false;
+        for (WholeNode other : unreachable) {
+            world.world.network().cut(node.id(), other.id());
+            world.world.network().cut(other.id(), node.id());
+        }
+        node.start();
+        world.pass(Duration.ofSeconds(5));
+        return node;
+    }
+
+    private NodeHealth health(WholeNode node) {
+        return world.await(node.cluster().statusAsync()).health();
+    }
+
+    @Test
+    void aFastWriteOutlivesItAndALocalReadFindsTheFile() {
+        WholeNode node = startNonOwner();
+        Bucket files = ClustersApart.files(node);
+        world.put(owner(0), "deleted", "old");
+        assertThat(world.await(files.headAsync("deleted", GetOptions.local())).sizeBytes())
+                .isEqualTo(3);
+        assertThat(world.await(files.listPageAsync(ListOptions.prefix("").withConsistency(Consistency.LOCAL)))
+                        .files())
+                .hasSize(1);
+        PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+
+        world.await(CompletableFuture.allOf(
+                        files.putAsync("small", "new".getBytes(UTF_8), fast),
+                        files.putAsync("large", LARGE.getBytes(UTF_8), fast),
+                        files.deleteAsync("deleted", DeleteOptions.defaults().withDurability(Durability.FAST)))
+                .thenRun(node::crash));
+
+        assertThat(Stream.of("small", "large", "deleted").map(key -> world.read(owner(1), key)))
+                .containsExactly("new", LARGE, ClustersApart.MISSING);
+    }
+
+    @Test
+    void itCountsInNoQuorum() {
+        WholeNode node = startNonOwner();
+        startNonOwner();
+        world.put(node, "file", "kept");
+        owner(0).crash();
+        owner(1).crash();
+
+        assertThatThrownBy(() -> world.await(ClustersApart.files(node)
+                        .putAsync("file", new byte[1], PutOptions.defaults().withDurability(Durability.FAST))))
+                .hasCauseInstanceOf(UnavailableException.class);
+        assertThat(health(node).ready()).isFalse();
+    }
+
+    @Test
+    void itReplacesNoVersionIfTheNodeThatTurnedVersioningOnDoesNotKnowIt() {
+        WholeNode node = startNonOwner(owner(0));
+        world.put(node, "file", "first");
+
+        world.await(owner(0).cluster()
+                .changeBucketAsync(WholeSimulation.BUCKET, settings -> settings.withVersioning(Versioning.ON)));
+        world.put(node, "file", "second");
+
+        assertThat(world.await(ClustersApart.files(owner(0))
+                                .versions()
+                                .listPageAsync(ListOptions.prefix(""), Optional.empty()))
+                        .versions())
+                .hasSize(2);
+    }
+
+    @Test
+    void itAcknowledgesNoPutIntoABucketWhoseDeleteItHasMissed() {
+        WholeNode node = startNonOwner(owner(0));
+        assertThat(world.read(node, "file")).isEqualTo(ClustersApart.MISSING);
+
+        world.await(owner(0).cluster().deleteBucketAsync(WholeSimulation.BUCKET));
+
+        assertThatThrownBy(() -> world.put(node, "file", "lost")).hasCauseInstanceOf(NotFoundException.class);
+    }
+
+    @Test
+    void itsDeathDelaysNoChangeOfABucket() {
+        startNonOwner().crash();
+        CompletableFuture<?> deleted = owner(0).cluster().deleteBucketAsync(WholeSimulation.BUCKET);
+        world.pass(Duration.ofSeconds(2));
+
+        assertThat(deleted).isCompleted();
+    }
+
+    @Test
+    void itWaitsForLevelThreeAndSaysSo() {
+        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> new Release("older", 1, 2));
+        WholeNode node = startNonOwner();
+
+        assertThat(health(node).reason()).contains("needs format level 3", "at level 2");
+        assertThat(world.world.membership().members(owner(0).id())).hasSize(3);
+    }
+
+    @Test
+    void itFollowsItsClusterIntoAMerge() {
+        world = new ClustersApart(1, List.of(3, 1));
+        WholeNode node = startNonOwner(owner(0), owner(1), owner(2));
+        world.put(node, "of smaller", LARGE);
+        world.put(owner(0), "of larger", "other");
+
+        world.meet();
+        world.awaitOne(world.nodes.subList(0, 4));
+        world.pass(Duration.ofSeconds(20));
+
+        assertThat(world.read(node, "of smaller")).isEqualTo(LARGE);
+        assertThat(world.read(node, "of larger")).isEqualTo("other");
+    }
+
+    @Test
+    void itJoinsTheClusterThatReplacesAllItsOwners() {
+        WholeNode node = startNonOwner();
+        world.nodes.subList(0, 3).forEach(WholeNode::crash);
+        world.pass(Duration.ofSeconds(1));
+        WholeNode founder = world.newNode(true);
+        founder.start();
+        world.pass(Duration.ofSeconds(30));
+
+        world.await(node.cluster().createBucketAsync(WholeSimulation.BUCKET));
+        world.put(node, "file", "new");
+
+        assertThat(world.read(founder, "file")).isEqualTo("new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void itServesAllFilesAfterTheClusterHasShrunkToOneOwner(int owners) {
+        world = new ClustersApart(owners, List.of(owners));
+        WholeNode node = startNonOwner();
+        IntStream.range(0, 20).forEach(file -> world.put(node, "file " + file, file + LARGE));
+
+        world.await(ClusterAdmin.of(node.cluster()).views().drainAllButAsync(List.of(owner(0).id())));
+        world.put(node, "file 20", 20 + LARGE);
+        world.pass(Duration.ofSeconds(30));
+        assertThat(owner(0).ownership().allMembers()).containsExactly(owner(0).id());
+        world.nodes.subList(1, owners).forEach(WholeNode::crash);
+
+        IntStream.rangeClosed(0, 20)
+                .forEach(file -> assertThat(world.read(node, "file " + file)).isEqualTo(file + LARGE));
+    }
+}
