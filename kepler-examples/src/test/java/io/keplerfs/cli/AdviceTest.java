@@ -18,6 +18,8 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.node.EarlierSecrets;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -139,6 +141,29 @@ class AdviceTest {
     private void assertHealthyWithFile(String through) throws Exception {
         nodes.awaitHealthy();
         assertThat(nodes.node(through).cluster().bucket("photos").get("a")).isEqualTo(CONTENT);
+    }
+
+    @Test
+    void aSecretThatAnOlderReleaseReadWithItsQuotesIsReplaced() throws Exception {
+        String meant = "k3Jq9ZxV7mWp2RtY8cLb";
+        String literal = '"' + meant + '"';
+        UnaryOperator<KeplerOptions.Builder> quoted =
+                options -> options.clusterSecrets(List.of(literal, LocalCluster.SECRET));
+        startWithFile(
+                1, options -> quoted.apply(options).wrapStore(store -> EarlierSecrets.record(store, List.of(literal))));
+        NodeAdmin.of(nodes.a()).keys().remove(Keyring.fingerprint(meant));
+        KeplerNode newer = nodes.start("node-b", quoted);
+        await().atMost(LocalCluster.PATIENCE)
+                .until(() -> newer.health().reason().contains("refused by"));
+
+        follow(terminal().withInput(meant + "\n"), "keys add", this::logged, Map.of());
+        assertHealthyWithFile("node-b");
+
+        follow("keys use", this::logged);
+        nodes.stop("node-b");
+        nodes.start("node-b", options -> options.clusterSecret(meant));
+
+        assertHealthyWithFile("node-b");
     }
 
     @ParameterizedTest
