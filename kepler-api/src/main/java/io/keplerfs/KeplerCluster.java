@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.SystemText;
 import java.net.URI;
@@ -190,6 +191,19 @@ public interface KeplerCluster extends AutoCloseable {
      * second. The call for the first listener returns when that state was read once, or could not be read.
      */
     Subscription onEvent(KeplerListener listener);
+
+    /**
+     * Returns the administration of this cluster. It does no I/O, and also works through the proxy that a container injects.
+     *
+     * @throws UnsupportedOperationException only in another implementation, such as a fake in a test
+     */
+    default ClusterAdmin admin() {
+        if (this instanceof ClusterAdmin admin) {
+            return admin;
+        }
+        throw new UnsupportedOperationException(
+                getClass().getName() + " neither implements ClusterAdmin nor forwards admin()");
+    }
 
     /**
      * Closes a remote client. For the cluster of an embedded node this does nothing, because the node is closed

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * embedded node and for a remote client. Thread-safe.
  *
  * <pre>{@code
- * ClusterAdmin admin = ClusterAdmin.of(node.cluster());
+ * ClusterAdmin admin = node.cluster().admin();
  * for (RepairStatus status : admin.repair().status().nodes()) {
  *     System.out.println(status.label() + " has to make " + status.copiesLeft() + " copies");
  * }
@@ -24,16 +24,15 @@ public interface ClusterAdmin {
     /**
      * Returns the administration of this cluster. It does no I/O, and you need not close it.
      *
-     * @param cluster a cluster from {@link io.keplerfs.KeplerNode#cluster()} or {@link KeplerCluster#connect}
+     * @param cluster a cluster from {@link io.keplerfs.KeplerNode#cluster()} or {@link KeplerCluster#connect}, or a proxy of it
      * @throws IllegalArgumentException if the cluster is another implementation, such as a fake in a test
      */
     static ClusterAdmin of(KeplerCluster cluster) {
-        if (cluster instanceof ClusterAdmin admin) {
-            return admin;
-        }
-        throw new IllegalArgumentException(
-                cluster.getClass().getName()
-                        + " does not implement ClusterAdmin: pass the cluster that KeplerNode or KeplerCluster.connect returned");
+        return AdminLookup.find(ClusterAdmin.class, cluster, cluster::admin)
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                cluster.getClass().getName()
+                                        + " does not implement ClusterAdmin: pass the cluster that KeplerNode or KeplerCluster.connect returned"));
     }
 
     /** Shows and changes which nodes own data. */

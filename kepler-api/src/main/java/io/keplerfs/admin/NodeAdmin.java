@@ -7,7 +7,7 @@ import java.util.Optional;
  * Administers the node in this process: its cluster secrets, backups of its metadata, new members, and its last seconds. Thread-safe.
  *
  * <pre>{@code
- * MetadataBackup backup = NodeAdmin.of(node).backup(directory.resolve("node-a.db"));
+ * MetadataBackup backup = node.admin().backup(directory.resolve("node-a.db"));
  * System.out.println("saved " + backup.registers() + " files and buckets in " + backup.file());
  * }</pre>
  */
@@ -15,15 +15,18 @@ public interface NodeAdmin extends NodeMaintenance {
     /**
      * Returns the administration of this node. You need not close it.
      *
-     * @param node a node from {@link KeplerNode#start}
+     * @param node a node from {@link KeplerNode#start}, or a proxy of it
      * @throws IllegalArgumentException if the node is another implementation, such as a fake in a test
      */
     static NodeAdmin of(KeplerNode node) {
-        if (node instanceof NodeAdmin admin) {
-            return admin;
-        }
-        throw new IllegalArgumentException(node.getClass().getName()
-                + " does not implement NodeAdmin: pass the node that KeplerNode.start returned");
+        return find(node)
+                .orElseThrow(() -> new IllegalArgumentException(node.getClass().getName()
+                        + " does not implement NodeAdmin: pass the node that KeplerNode.start returned"));
+    }
+
+    /** As {@link #of}, but empty for a node without an administration, such as a fake in a test. */
+    static Optional<NodeAdmin> find(KeplerNode node) {
+        return AdminLookup.find(NodeAdmin.class, node, node::admin);
     }
 
     /**

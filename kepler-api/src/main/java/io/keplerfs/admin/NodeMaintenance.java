@@ -14,11 +14,9 @@ public interface NodeMaintenance {
      * @throws IllegalArgumentException if the cluster is no remote client
      */
     static NodeMaintenance of(KeplerCluster client) {
-        if (client instanceof NodeMaintenance node) {
-            return node;
-        }
-        throw new IllegalArgumentException(
-                client.getClass().getName() + " is no remote client. For a node in this process use NodeAdmin.of");
+        return AdminLookup.find(NodeMaintenance.class, client, client::admin)
+                .orElseThrow(() -> new IllegalArgumentException(client.getClass()
+                                .getName() + " is no remote client. For a node in this process use NodeAdmin.of"));
     }
 
     /** Shows and changes the cluster secrets of this node. */

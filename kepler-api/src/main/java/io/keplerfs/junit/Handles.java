@@ -106,6 +106,7 @@ final class Handles {
                     case "equals" -> self == arguments[0];
                     case "hashCode" -> System.identityHashCode(self);
                     case "toString" -> description;
+                    case "admin" -> self;
                     default -> handler.call(method, arguments);
                 });
     }

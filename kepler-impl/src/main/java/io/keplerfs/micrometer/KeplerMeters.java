@@ -45,12 +45,12 @@ public final class KeplerMeters implements MeterBinder, AutoCloseable {
         removal.add(measures::remove);
         measures.refresh();
         // A fake node of a test has no calls to time.
-        if (node instanceof NodeAdmin admin) {
+        NodeAdmin.find(node).ifPresent(admin -> {
             CallTimers timers = new CallTimers(registry, tags);
             admin.addCallListener(timers);
             removal.add(() -> admin.removeCallListener(timers));
             removal.add(timers::remove);
-        }
+        });
     }
 
     /**

@@ -46,7 +46,7 @@ record HealthReport(String status, Map<String, Object> details) {
         if (!health.ready()) {
             return of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
         }
-        Optional<String> obstacle = node instanceof NodeAdmin admin ? admin.rolloutObstacle() : Optional.empty();
+        Optional<String> obstacle = NodeAdmin.find(node).flatMap(NodeAdmin::rolloutObstacle);
         return obstacle.map(work -> of(
                         OUT_OF_SERVICE, "this node is new and waits until all copies are in place: " + work, details))
                 .orElseGet(() -> serving(buckets, health.reason(), details));

@@ -17,6 +17,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.NodeAdmin;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,7 +130,7 @@ class LayersTest {
         layers.put("gateway.web", with(base, "cluster.monitor"));
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
         layers.put("gateway.s3", with(base, "gateway.web", "access"));
-        layers.put("spring", List.of("node", "micrometer", "base.wire", "settings"));
+        layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi"));
         return layers;
     }
 
@@ -241,19 +245,28 @@ class LayersTest {
 
     @Test
     void noPackageIsInACycle() {
-        slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles().check(MAIN);
+        slices().assignedFrom(EACH_PACKAGE)
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(KeplerNode.class, NodeAdmin.class)
+                .ignoreDependency(KeplerCluster.class, ClusterAdmin.class)
+                .check(MAIN);
     }
 
-    /** An application that stores files sees nothing of administration and locks. These packages call the root package. */
+    /** An application that stores files sees nothing of administration and locks but {@code admin()}. These packages call the root package. */
     @Test
     void theRootPackageUsesNeitherAdminNorLock() {
         noClasses()
                 .that()
                 .resideInAPackage("io.keplerfs")
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.keplerfs.admin..", "io.keplerfs.lock..", "io.keplerfs.nio..", "io.keplerfs.folder..")
+                .dependOnClassesThat(resideInAnyPackage(
+                                "io.keplerfs.admin..",
+                                "io.keplerfs.lock..",
+                                "io.keplerfs.nio..",
+                                "io.keplerfs.folder..")
+                        .and(DescribedPredicate.not(
+                                JavaClass.Predicates.belongToAnyOf(NodeAdmin.class, ClusterAdmin.class))))
                 .check(MAIN);
     }
 
