@@ -92,6 +92,8 @@
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
     <surefire.forks>4</surefire.forks>
+    <!-- All modules share the settings of JUnit and Logback, which the test-jar leaves out. -->
+    <test.configuration>${maven.multiModuleProjectDirectory}/kepler-api/target/test-classes</test.configuration>
     <!-- Tests with these tags. Those tagged "seeds" run more seeds of a simulation in the profile long. -->
     <!-- Those tagged "busy" wait for no timer, so .ci/run gives them only the processor time that other tests leave. -->
     <test.groups/>
@@ -154,6 +156,7 @@
           <useModulePath>false</useModulePath>
           <includes>${surefire.includes}</includes>
           <excludes>${surefire.excludes}</excludes>
+          <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
@@ -169,6 +172,7 @@
         <configuration>
           <useModulePath>false</useModulePath>
           <skipITs>${skipTests}</skipITs>
+          <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excluded.groups}</excludedGroups>
           <forkCount>2</forkCount>
@@ -207,6 +211,15 @@
               </rules>
             </configuration>
           </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- After "mvn install", an IDE shows the Javadoc from these jars. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.4.0</version>
+        <executions>
+          <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
         </executions>
       </plugin>
       <plugin>
@@ -366,14 +379,6 @@
       <id>release</id>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
-            <executions>
-              <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>

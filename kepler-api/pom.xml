@@ -22,7 +22,51 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
-          <execution><id>contract-suites</id><goals><goal>test-jar</goal></goals></execution>
+          <execution>
+            <id>contract-suites</id>
+            <goals><goal>test-jar</goal></goals>
+            <configuration>
+              <!-- These would configure the tests of every project that uses the suites. -->
+              <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude></excludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <executions>
+          <execution><id>sources-of-contract-suites</id><goals><goal>test-jar-no-fork</goal></goals></execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Writes the resource of ReleaseName. Git gets its directory, because sources may lie within another repository. -->
+            <id>release-name</id>
+            <phase>process-resources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <skip>${skipCompilation}</skip>
+              <target>
+                <loadfile property="of.archive" srcFile="${project.basedir}/../.mvn/commit" quiet="true"/>
+                <exec executable="git" dir="${project.basedir}/.." outputproperty="of.clone" errorproperty="git.error"
+                      resultproperty="git.code" failifexecutionfails="false">
+                  <arg line="--git-dir=.git rev-parse --revs-only HEAD"/>
+                </exec>
+                <concat destfile="${project.build.outputDirectory}/io/keplerfs/text/kepler-release.txt">
+                  <string value="${project.version} ${of.archive} ${of.clone}"/>
+                  <filterchain>
+                    <striplinebreaks/>
+                    <replaceregex pattern=" .*?([0-9a-f]{8})[0-9a-f]{32}.*" replace="+\1"/>
+                    <replaceregex pattern=" .*" replace=""/>
+                  </filterchain>
+                </concat>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

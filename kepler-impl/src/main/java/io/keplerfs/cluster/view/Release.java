@@ -1,7 +1,7 @@
 package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.wire.FormatLevel;
-import java.util.Objects;
+import io.keplerfs.text.ReleaseName;
 
 /**
  * A release of KeplerFS, and the numbers of the {@linkplain FormatLevel format levels} at which it works. Another node may know
@@ -12,10 +12,8 @@ public record Release(String name, int oldestLevel, int newestLevel) {
     public static final Release FIRST = new Release("eb7be69e", 1, 1);
 
     /** The release of this code. */
-    public static final Release THIS = new Release(
-            Objects.requireNonNullElse(Release.class.getPackage().getImplementationVersion(), "development"),
-            FormatLevel.OLDEST.number(),
-            FormatLevel.NEWEST.number());
+    public static final Release THIS =
+            new Release(ReleaseName.read(), FormatLevel.OLDEST.number(), FormatLevel.NEWEST.number());
 
     public Release {
         if (oldestLevel < 1 || newestLevel < oldestLevel) {
