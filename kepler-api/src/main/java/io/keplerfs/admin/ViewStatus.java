@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.NotFoundException;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 
@@ -26,6 +27,28 @@ public record ViewStatus(
     public ViewStatus {
         members = List.copyOf(members);
         departed = List.copyOf(departed);
+    }
+
+    /**
+     * Finds a member by its label or id, or a removed member by its id.
+     *
+     * @throws NotFoundException if no node has this name, or several have
+     */
+    public NodeId find(String name) throws NotFoundException {
+        List<NodeId> found = members.stream()
+                .filter(member ->
+                        member.label().equals(name) || member.id().toString().equals(name))
+                .map(Member::id)
+                .toList();
+        if (found.size() == 1) {
+            return found.get(0);
+        }
+        return departed.stream()
+                .filter(id -> id.toString().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new NotFoundException("'" + name + "' matches " + found.size() + " members of view " + epoch
+                                + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
     }
 
     /** The role of a member in the view. */

@@ -30,6 +30,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     ClientConfiguration.class,
     WebConfiguration.class,
     HealthConfiguration.class,
+    EndpointConfiguration.class,
     MetricsConfiguration.class,
     SecretMasking.class
 })
@@ -86,7 +87,10 @@ public final class KeplerAutoConfiguration {
     }
 
     private static boolean foundsAlone(KeplerOptions options) {
-        return options.seeds().isEmpty() && options.seedProvider().isEmpty() && options.expectedNodes() <= 1;
+        return options.seeds().isEmpty()
+                && options.seedProvider().isEmpty()
+                && options.ownsData()
+                && options.expectedNodes() <= 1;
     }
 
     /** Spring makes this kind of bean first, so every {@code @Value} can name a file. */

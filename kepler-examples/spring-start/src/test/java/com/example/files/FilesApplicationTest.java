@@ -200,4 +200,19 @@ class FilesApplicationTest {
         assertThat(note.getContentAsString(UTF_8)).isEqualTo("sunny");
         assertThat(caller.get("/files/note.txt").header("Content-Type")).isEqualTo("text/plain");
     }
+
+    @Test
+    void exposingAllEndpointsAllowsNoChangeOfTheCluster() throws Exception {
+        assertThat(caller.get("/actuator/kepler").body())
+                .contains("\"epoch\":1,")
+                .doesNotContain(SECRET);
+        assertThat(caller.call(
+                                "POST",
+                                "/actuator/kepler/upgrade",
+                                "{\"action\": \"hold\"}",
+                                "Content-Type",
+                                "application/json")
+                        .status())
+                .isEqualTo(405);
+    }
 }

@@ -12,7 +12,6 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
-import java.util.List;
 
 /** Changes the agreed view and prints the new one. */
 abstract class ViewCommand extends ClientCommand {
@@ -35,21 +34,6 @@ abstract class ViewCommand extends ClientCommand {
 
     /** Finds a member by its label or id, or a removed member by its id. */
     static NodeId find(ViewStatus view, String name) throws NotFoundException {
-        List<NodeId> found = view.members().stream()
-                .filter(member ->
-                        member.label().equals(name) || member.id().toString().equals(name))
-                .map(ViewStatus.Member::id)
-                .toList();
-        if (found.size() == 1) {
-            return found.get(0);
-        }
-        return view.departed().stream()
-                .filter(id -> id.toString().equals(name))
-                .findFirst()
-                .orElseThrow(() -> new NotFoundException(
-                        "'" + name + "' matches " + found.size() + " members of view " + view.epoch()
-                                + (view.departed().isEmpty()
-                                        ? ""
-                                        : ". Removed nodes are found by their id: " + view.departed())));
+        return view.find(name);
     }
 }

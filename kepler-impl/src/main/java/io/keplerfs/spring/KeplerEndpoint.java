@@ -1,0 +1,158 @@
+package io.keplerfs.spring;
+
+import com.google.gson.JsonObject;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.admin.ClusterUpgrade;
+import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.RepairReport;
+import io.keplerfs.admin.UpgradeStatus;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.json.ClusterJson;
+import io.keplerfs.text.Excerpt;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.RepairJob;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.lang.Nullable;
+
+/**
+ * Shows and operates the cluster at {@code /actuator/kepler}, with the JSON of the HTTP API. Many applications expose all endpoints, so
+ * changes need {@code management.endpoint.kepler.access=unrestricted}.
+ *
+ * <p>Spring Boot 3.5 knows an optional parameter only by Spring's own {@code Nullable}.
+ */
+@Endpoint(id = "kepler", defaultAccess = Access.READ_ONLY)
+final class KeplerEndpoint {
+    private static final Logger log = LoggerFactory.getLogger(KeplerEndpoint.class);
+
+    private final KeplerCluster cluster;
+
+    KeplerEndpoint(KeplerCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    @ReadOperation
+    public WebEndpointResponse<Object> status() {
+        return EndpointAnswer.of(() -> ClusterJson.STATUS.tree(cluster.status()));
+    }
+
+    @ReadOperation
+    public WebEndpointResponse<Object> show(@Selector String topic) {
+        return EndpointAnswer.of(() -> switch (topic) {
+            case "view" -> ClusterJson.VIEW.tree(cluster.admin().views().status());
+            case "repair" -> ClusterJson.REPAIR.tree(cluster.admin().repair().status());
+            case "upgrade" -> ClusterJson.UPGRADE.tree(cluster.admin().upgrade().status());
+            default -> throw unknownTopic(topic);
+        });
+    }
+
+    /**
+     * Makes a change, and returns the state of its topic after it.
+     *
+     * @param node labels or ids, separated by commas
+     */
+    @WriteOperation
+    public WebEndpointResponse<Object> change(
+            @Selector String topic,
+            String action,
+            @Nullable String node,
+            @Nullable String job,
+            @Nullable Long bytesPerSecond,
+            @Nullable Boolean acceptDataLoss) {
+        return EndpointAnswer.of(() -> {
+            List<NodeId> nodes = node == null ? List.of() : find(node);
+            JsonObject after = switch (topic) {
+                case "view" -> ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss)));
+                case "repair" ->
+                    ClusterJson.REPAIR.tree(changeRepair(action, nodes.toArray(NodeId[]::new), job, bytesPerSecond));
+                case "upgrade" -> ClusterJson.UPGRADE.tree(changeUpgrade(action));
+                default -> throw unknownTopic(topic);
+            };
+            log.info("the actuator has run '{} {}' for {}", topic, action, nodes.isEmpty() ? "the cluster" : nodes);
+            return after;
+        });
+    }
+
+    private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss) throws KeplerException {
+        ClusterViews views = cluster.admin().views();
+        switch (action) {
+            case "drain" -> views.drain(only(nodes));
+            case "cancel-drain" -> views.cancelDrain(only(nodes));
+            case "evict" -> views.evict(only(nodes));
+            case "force" -> {
+                if (!acceptsDataLoss || nodes.isEmpty()) {
+                    throw new InvalidRequestException(
+                            "this loses all data that only the lost nodes had. Read docs/operating/recovery.md, then name all survivors in 'node' and set 'acceptDataLoss'");
+                }
+                views.force(nodes);
+            }
+            default -> throw unknownAction(action, "drain, cancel-drain, evict or force");
+        }
+        return views.status();
+    }
+
+    private RepairReport changeRepair(
+            String action, NodeId[] nodes, @Nullable String job, @Nullable Long bytesPerSecond) throws KeplerException {
+        ClusterRepair repair = cluster.admin().repair();
+        return switch (action) {
+            case "start" -> repair.start(RepairJob.parse(required("job", job)), nodes);
+            case "pause" -> repair.pause(RepairJob.parse(required("job", job)), nodes);
+            case "resume" -> repair.resume(RepairJob.parse(required("job", job)), nodes);
+            case "throttle" -> repair.throttle(required("bytesPerSecond", bytesPerSecond), nodes);
+            default -> throw unknownAction(action, "start, pause, resume or throttle");
+        };
+    }
+
+    private UpgradeStatus changeUpgrade(String action) throws KeplerException {
+        ClusterUpgrade upgrade = cluster.admin().upgrade();
+        return switch (action) {
+            case "hold" -> upgrade.hold();
+            case "resume" -> upgrade.resume();
+            case "finish" -> upgrade.finish();
+            default -> throw unknownAction(action, "hold, resume or finish");
+        };
+    }
+
+    private List<NodeId> find(String names) throws KeplerException {
+        ViewStatus view = cluster.admin().views().status();
+        List<NodeId> nodes = new ArrayList<>();
+        for (String name : names.split(",", -1)) {
+            nodes.add(view.find(name.strip()));
+        }
+        return nodes;
+    }
+
+    private static NodeId only(List<NodeId> nodes) throws InvalidRequestException {
+        if (nodes.size() != 1) {
+            throw new InvalidRequestException("this action needs one label or id in 'node', but got " + nodes.size());
+        }
+        return nodes.get(0);
+    }
+
+    private static <T> T required(String name, @Nullable T value) throws InvalidRequestException {
+        if (value == null) {
+            throw new InvalidRequestException("this action needs '" + name + "'");
+        }
+        return value;
+    }
+
+    private static NotFoundException unknownTopic(String topic) {
+        return new NotFoundException("there is no topic '" + Excerpt.of(topic) + "'. Choose view, repair or upgrade");
+    }
+
+    private static InvalidRequestException unknownAction(String action, String known) {
+        return new InvalidRequestException("there is no action '" + Excerpt.of(action) + "'. Choose " + known);
+    }
+}

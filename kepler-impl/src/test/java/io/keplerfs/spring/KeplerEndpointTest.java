@@ -1,0 +1,85 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.junit.KeplerTestCluster;
+import io.keplerfs.text.ReleaseName;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+
+/** Calls the endpoint directly. The project spring-start calls it over HTTP and JMX, with both versions of Spring Boot. */
+class KeplerEndpointTest {
+    @Endpoint(id = "kepler")
+    static final class OwnEndpoint {}
+
+    private static void assertAnswer(WebEndpointResponse<Object> answer, int status, String... parts) {
+        assertThat(answer.getBody()).asString().contains(parts);
+        assertThat(answer.getStatus()).isEqualTo(status);
+    }
+
+    private static void withEndpoint(Consumer<KeplerEndpoint> test) {
+        Applications.inMemory().withPropertyValues("kepler.label=a").run(context -> {
+            assertThat(context.getBean(KeplerNode.class).awaitReady(Applications.PATIENCE))
+                    .isTrue();
+            test.accept(context.getBean(KeplerEndpoint.class));
+        });
+    }
+
+    @Test
+    void itShowsAndChangesTheCluster() {
+        withEndpoint(endpoint -> {
+            assertAnswer(endpoint.status(), 200, "label=a", "epoch=1,");
+            assertAnswer(endpoint.show("view"), 200, "state=active");
+            assertAnswer(endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null), 200, "=5000000000");
+            assertAnswer(endpoint.change("repair", "pause", null, "scrub", null, null), 200, "=paused");
+            assertAnswer(endpoint.show("repair"), 200, "=paused");
+            assertAnswer(endpoint.change("upgrade", "hold", null, null, null, null), 200, "held=true");
+            assertAnswer(endpoint.show("upgrade"), 200, "held=true", ReleaseName.read());
+        });
+    }
+
+    @Test
+    void aRefusalSaysWhatIsWrong() {
+        withEndpoint(endpoint -> {
+            assertAnswer(endpoint.show("ring"), 404, "view, repair or upgrade");
+            assertAnswer(endpoint.change("view", "kick", "a", null, null, null), 400, "evict");
+            assertAnswer(endpoint.change("view", "drain", null, null, null, null), 400, "'node'");
+            assertAnswer(endpoint.change("view", "drain", "b", null, null, null), 404, "'b'");
+            assertAnswer(endpoint.change("view", "evict", "a", null, null, null), 412, "message=");
+            assertAnswer(endpoint.change("view", "force", "a", null, null, false), 400, "acceptDataLoss");
+            assertAnswer(endpoint.change("repair", "start", null, "polish", null, null), 400, "scrub");
+            assertAnswer(endpoint.change("repair", "pause", "", "scrub", null, null), 404, "0 members");
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void itDrainsANodeByItsLabel() throws Exception {
+        try (KeplerTestCluster nodes = KeplerTestCluster.start(4)) {
+            KeplerCluster cluster = nodes.node(0).cluster();
+            KeplerNode last = nodes.node(3);
+
+            assertAnswer(
+                    new KeplerEndpoint(cluster).change("view", "drain", last.label(), null, null, null),
+                    200,
+                    last.id().toString());
+
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> cluster.admin().views().status().departed().contains(last.id()));
+        }
+    }
+
+    @Test
+    void anEndpointOfTheApplicationKeepsItsId() {
+        Applications.inMemory()
+                .withBean(OwnEndpoint.class)
+                .run(context -> assertThat(context).doesNotHaveBean(KeplerEndpoint.class));
+    }
+}
