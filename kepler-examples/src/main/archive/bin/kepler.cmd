@@ -32,7 +32,9 @@ set "kepler_page="
 for /f "tokens=2 delims=:." %%p in ('chcp ^<nul 2^>nul') do set "kepler_page=%%p"
 if defined kepler_page chcp 65001 <nul >nul
 
-"%kepler_java%" %kepler_options% -Dfile.encoding=UTF-8 %JAVA_OPTS% %KEPLER_JAVA_OPTS% -jar "%kepler_root%\lib\kepler.jar" %*
+rem java.exe would expand wildcards in arguments, and replace characters that the code page of the system lacks.
+set kepler_line=kepler %*
+"%kepler_java%" %kepler_options% -Dfile.encoding=UTF-8 -Dkepler.caller.line=kepler_line %JAVA_OPTS% %KEPLER_JAVA_OPTS% -jar "%kepler_root%\lib\kepler.jar"
 set kepler_code=%errorlevel%
 
 if defined kepler_page chcp %kepler_page% <nul >nul

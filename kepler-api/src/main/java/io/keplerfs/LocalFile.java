@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -27,7 +28,7 @@ final class LocalFile {
      */
     static void replace(Path target, InputStream content) throws IOException {
         boolean exists = Files.exists(target);
-        if (exists && !Files.isRegularFile(target) && !Files.isDirectory(target)) {
+        if (exists && !FileKinds.isFile(target) && !Files.isDirectory(target)) {
             try (OutputStream device = Files.newOutputStream(target)) {
                 content.transferTo(device);
             }
@@ -87,7 +88,7 @@ final class LocalFile {
 
     /** Forces the bytes to disk, because a crash after the rename could otherwise leave an empty file. */
     private static void write(Path part, Path target, InputStream content) throws IOException {
-        try (FileChannel file = Files.isRegularFile(target)
+        try (FileChannel file = FileKinds.isFile(target)
                 ? LocalAccess.createLike(target, part)
                 : FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             markAsInUse(file);

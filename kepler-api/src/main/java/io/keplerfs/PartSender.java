@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -43,7 +44,7 @@ final class PartSender {
         this.before = Files.readAttributes(source, BasicFileAttributes.class);
         this.layout = new PartLayout(before.size());
         this.options = options;
-        if (!before.isRegularFile()) {
+        if (!FileKinds.isFile(source, before)) {
             throw new FileSystemException(source.toString(), null, "only a regular file can be sent in parts");
         }
     }

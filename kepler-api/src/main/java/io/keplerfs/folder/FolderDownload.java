@@ -8,6 +8,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.folder.LocalEntry.Opaque;
 import io.keplerfs.folder.LocalEntry.Regular;
+import io.keplerfs.text.FileKinds;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -282,7 +283,7 @@ final class FolderDownload {
             Instant changedAt = found.lastModifiedTime().toInstant();
             if (options.dryRun()) {
                 return;
-            } else if (found.isRegularFile() && changedAt.isBefore(begunAt) && isUnlocked(file)) {
+            } else if (FileKinds.isFile(file, found) && changedAt.isBefore(begunAt) && isUnlocked(file)) {
                 Files.delete(file);
             } else if (found.isDirectory() && changedAt.isBefore(begunAt.minus(LONGEST_LOCAL_COPY))) {
                 Files.deleteIfExists(file.resolve("copy"));

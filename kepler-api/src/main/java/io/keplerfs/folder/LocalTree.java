@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import io.keplerfs.folder.LocalEntry.Opaque;
 import io.keplerfs.folder.LocalEntry.Regular;
 import io.keplerfs.folder.LocalEntry.Subdirectory;
+import io.keplerfs.text.FileKinds;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -174,12 +175,11 @@ final class LocalTree implements Closeable {
                 BasicFileAttributes found = followsLinks
                         ? Files.readAttributes(entry, BasicFileAttributes.class)
                         : Files.readAttributes(entry, BasicFileAttributes.class, NOFOLLOW_LINKS);
-                // A junction of Windows is a directory and "other" at once.
-                if (found.isSymbolicLink() || (found.isDirectory() && found.isOther())) {
+                if (FileKinds.isLink(entry, found)) {
                     addOpaque(FileResult.skipped(name, "a link"));
                 } else if (found.isDirectory()) {
                     ahead.add(new Subdirectory(name + "/", entry));
-                } else if (found.isRegularFile()) {
+                } else if (FileKinds.isFile(entry, found)) {
                     ahead.add(new Regular(name, entry, found));
                 } else {
                     addOpaque(FileResult.skipped(name, "a device, pipe or socket"));

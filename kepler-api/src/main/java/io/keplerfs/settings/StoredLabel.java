@@ -1,5 +1,6 @@
 package io.keplerfs.settings;
 
+import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ public final class StoredLabel {
         Path root = dataDirectory.toAbsolutePath().normalize();
         // An interrupted reset leaves only the second file.
         for (String name : List.of("node.json", "node.json.tmp")) {
-            if (Files.isRegularFile(root.resolve(name))) {
+            if (FileKinds.isFile(root.resolve(name))) {
                 return read(root.resolve(name));
             }
         }

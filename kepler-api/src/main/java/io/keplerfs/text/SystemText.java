@@ -38,6 +38,9 @@ public final class SystemText {
 
     /** @param decoded the arguments of {@code main} */
     public static List<String> arguments(List<String> decoded) {
+        if (isWindows()) {
+            return WindowsCommandLine.arguments(decoded, ofLocale());
+        }
         return decoded.stream().anyMatch(SystemText::isSuspect) ? arguments(decoded, entries("cmdline")) : decoded;
     }
 

@@ -50,7 +50,9 @@ import io.keplerfs.cli.daemon.NodeCommand;
 import io.keplerfs.cli.daemon.OutOfMemoryExit;
 import io.keplerfs.cli.daemon.PrepareCommand;
 import io.keplerfs.cli.demo.DemoCommand;
+import io.keplerfs.text.ReleaseName;
 import io.keplerfs.text.SystemText;
+import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -187,6 +189,10 @@ public final class Kepler implements Runnable {
         // It has its own option --help.
         kepler.addSubcommand(new HelpCommand());
         Conversions.register(kepler);
+        if (File.separatorChar == '\\' && !environment.terminal()) {
+            // In Git Bash, picocli takes even a pipe for a terminal.
+            kepler.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
+        }
         ErrorReport errors = new ErrorReport(environment);
         return kepler.setOut(new PrintWriter(environment.out(), true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
@@ -258,12 +264,11 @@ public final class Kepler implements Runnable {
         }
     }
 
-    /** Reads the version that the build writes into the manifest of the jar. */
+    /** Prints the version and the commit. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            String version = Kepler.class.getPackage().getImplementationVersion();
-            return new String[] {"kepler " + (version == null ? "(development build)" : version)};
+            return new String[] {"kepler " + ReleaseName.read()};
         }
     }
 }

@@ -74,6 +74,17 @@ class LauncherTest {
     }
 
     @Test
+    void theStubOfMacOsLeadsToItsJdk() throws Exception {
+        write(directory.resolve("usr/bin/java"), "#!/bin/sh\necho stub\n");
+        write(directory.resolve("usr/libexec/java_home"), "#!/bin/sh\necho '" + variables.remove("JAVA_HOME") + "'\n");
+        variables.put("PATH", directory.resolve("usr/bin") + ":" + System.getenv("PATH"));
+        assertThat(launch(0, "ls")).endsWith("ls");
+
+        write(directory.resolve("usr/libexec/java_home"), "#!/bin/sh\nexit 1\n");
+        assertThat(launch(1, "ls")).singleElement().asString().contains("found no Java");
+    }
+
+    @Test
     void theOptionsOfTheUserOverrideThoseOfANode() throws Exception {
         variables.put("JAVA_OPTS", "-Xmx1g *");
         variables.put("KEPLER_JAVA_OPTS", "-XX:+UseG1GC");

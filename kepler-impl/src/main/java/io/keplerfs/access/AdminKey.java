@@ -1,6 +1,7 @@
 package io.keplerfs.access;
 
 import io.keplerfs.Credentials;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.Secrets;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +53,7 @@ public final class AdminKey {
                 return Optional.empty();
             }
             Path path = Path.of(URI.create(file));
-            if (!path.endsWith(FILE) || !Files.isRegularFile(path) || Files.size(path) > MAX_FILE_BYTES) {
+            if (!path.endsWith(FILE) || !FileKinds.isFile(path) || Files.size(path) > MAX_FILE_BYTES) {
                 return Optional.empty();
             }
             Matcher key = KEY.matcher(Files.readString(path));

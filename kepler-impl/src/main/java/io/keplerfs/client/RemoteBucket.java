@@ -28,6 +28,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -58,7 +59,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public FileInfo put(String key, Path source, PutOptions options) throws IOException {
-        if (Files.isRegularFile(source) && Files.size(source) > 0) {
+        if (FileKinds.isFile(source) && Files.size(source) > 0) {
             PutOptions typed = options.withContentTypeOf(key).withContentTypeOf(source.toString());
             Optional<PartUpload> upload = beginIfLarge(key, Files.size(source), typed);
             return upload.isPresent()

@@ -7,6 +7,7 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,6 +127,9 @@ class ConfigurationReferenceTest {
             return inLargestUnit(((Number) value).longValue(), Map.of(1L, "B", 1L << 10, "KB", 1L << 20, "MB"));
         } else if (value instanceof List<?> list) {
             return list.stream().map(String::valueOf).collect(joining(","));
+        }
+        if (value instanceof Path path) {
+            return path.toString().replace(File.separatorChar, '/');
         }
         return type.isEnum() ? value.toString().toLowerCase(Locale.ROOT) : value.toString();
     }

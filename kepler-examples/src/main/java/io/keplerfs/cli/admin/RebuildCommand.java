@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.Salvage.Outcome;
+import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -74,6 +75,7 @@ public final class RebuildCommand implements Callable<Integer> {
     private Action action = new Action();
 
     @Parameters(
+            preprocessor = Wildcards.class,
             arity = "1..*",
             paramLabel = "SOURCE",
             description = "Data directories, backups of metadata, and copies of chunks/.")

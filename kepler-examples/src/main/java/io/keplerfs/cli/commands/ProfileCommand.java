@@ -9,9 +9,9 @@ import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.profile.Profile;
 import io.keplerfs.profile.Profiles;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.Words;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,7 +126,7 @@ public final class ProfileCommand implements Callable<Integer> {
         Optional<Path> trusted = caFile.isEmpty()
                 ? kept.caFile()
                 : caFile.filter(path -> !path.toString().isEmpty()).map(Path::toAbsolutePath);
-        require(caFile.isEmpty() || trusted.map(Files::isRegularFile).orElse(true), "--ca-file names no file");
+        require(caFile.isEmpty() || trusted.map(FileKinds::isFile).orElse(true), "--ca-file names no file");
         String key = readKey ? environment.readSecret() : noKey ? "" : kept.bearerToken();
         Credentials credentials = new Credentials(key, trusted);
         require(

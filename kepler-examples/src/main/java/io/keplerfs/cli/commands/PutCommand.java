@@ -137,6 +137,7 @@ public final class PutCommand extends ClientCommand {
 
     @Override
     public void check() throws IOException {
+        expandSources();
         putOptions();
         folder.check(recursive);
         if (recursive) {
@@ -150,13 +151,21 @@ public final class PutCommand extends ClientCommand {
         }
         for (Upload upload : uploads) {
             if (!upload.source().equals(STANDARD_INPUT)) {
-                FilePath.refuseAsLocalFile(upload.source());
                 requireFile(PathText.argument(upload.source()));
             } else if (resume) {
                 throw new IllegalArgumentException(
                         "--resume needs a file, because standard input cannot be read again");
             }
         }
+    }
+
+    private void expandSources() {
+        List<String> sources = arguments.subList(0, arguments.size() - 1);
+        List<String> expanded = sources.stream()
+                .flatMap(source -> Wildcards.expand(source).stream())
+                .toList();
+        sources.clear();
+        sources.addAll(expanded);
     }
 
     private void checkDirectory() throws NoSuchFileException {
@@ -256,6 +265,7 @@ public final class PutCommand extends ClientCommand {
         }
         Map<String, Upload> byKey = new LinkedHashMap<>();
         for (String source : sources) {
+            FilePath.refuseAsLocalFile(source);
             Upload upload = new Upload(source, isPrefix ? target.key() + nameOf(source) : target.key());
             Upload same = byKey.put(upload.key(), upload);
             if (same != null) {

@@ -2,6 +2,7 @@ package io.keplerfs.cli.demo;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -51,6 +52,7 @@ public final class DemoCommand implements Callable<Integer> {
     private static final double DISK_FACTOR = 3.3;
 
     @Parameters(
+            preprocessor = Wildcards.class,
             arity = "0..*",
             paramLabel = "FILE|DIR",
             description = "Files and directories to store. Default: " + "the running JDK.")

@@ -8,6 +8,7 @@ import io.keplerfs.cli.FakeNode;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.cli.Terminal.Result;
 import java.net.BindException;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 class NodeCommandTest {
@@ -84,7 +85,7 @@ class NodeCommandTest {
                         "node-a",
                         "http://127.0.0.1:3001",
                         "SEEDS=127.0.0.1:4000",
-                        "data/node-a",
+                        Path.of("data", "node-a").toString(),
                         "Ctrl-C",
                         "open to every caller");
         assertThat(result.err()).contains("ready");

@@ -341,7 +341,7 @@ class NodeSettingsTest {
                         new Effective("HTTP_PORT", "3001", "environment"),
                         new Effective("GOSSIP_PORT", "4000", "default"),
                         new Effective("ZONE", "", "default"),
-                        new Effective("DATA_DIR", "data/from-flag", "default"));
+                        new Effective("DATA_DIR", Path.of("data", "from-flag").toString(), "default"));
     }
 
     @Test

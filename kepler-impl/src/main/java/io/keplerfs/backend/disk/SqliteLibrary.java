@@ -2,6 +2,7 @@ package io.keplerfs.backend.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.backend.disk.tables.SqlConnection;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,9 @@ final class SqliteLibrary {
      * @throws IOException if the driver is too old for a node, or its native library cannot be loaded
      */
     static void load(Path own, boolean ownLast) throws IOException {
-        load(ownLast ? List.of(systemTemporary(), own) : List.of(own, systemTemporary()));
+        // Windows deletes no loaded library, so the data directory could not be removed while this JVM runs.
+        boolean isWindows = File.separatorChar == '\\';
+        load(ownLast || isWindows ? List.of(systemTemporary(), own) : List.of(own, systemTemporary()));
     }
 
     /** Loads the library for a reader of a directory, who must not write there. */

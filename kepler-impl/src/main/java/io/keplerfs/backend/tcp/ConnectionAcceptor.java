@@ -78,9 +78,16 @@ final class ConnectionAcceptor implements Lobby.Protocol {
         } catch (java.net.SocketException inUse) {
             throw new IOException(
                     "cannot listen for transfers on " + host + ":" + port + " (" + Sockets.reason(inUse)
-                            + "). Set a free port (TRANSFER_PORT, transferPort) and an address of this machine (BIND_HOST, bindHost)",
+                            + "). Set a free port (TRANSFER_PORT, transferPort) and an address of this machine (BIND_HOST, bindHost)"
+                            + knownHolder(port, System.getProperty("os.name", "")),
                     inUse);
         }
+    }
+
+    static String knownHolder(int port, String system) {
+        return system.startsWith("Mac") && (port == 5000 || port == 7000)
+                ? ". On macOS, the AirPlay Receiver holds this port until you turn it off in the System Settings"
+                : "";
     }
 
     // The thread of the lobby.

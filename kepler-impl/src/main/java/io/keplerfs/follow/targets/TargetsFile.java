@@ -4,11 +4,11 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParseException;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -54,7 +54,7 @@ public final class TargetsFile {
     /** A pipe can be read only once. */
     private static List<Target> watched(Path file) {
         List<Target> targets = read(file);
-        return Files.isRegularFile(file) ? new WatchedTargetsFile(file, targets).targets() : targets;
+        return FileKinds.isFile(file) ? new WatchedTargetsFile(file, targets).targets() : targets;
     }
 
     public static List<Target> read(Path file) {

@@ -13,6 +13,7 @@ import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.daemon.FreePorts;
 import io.keplerfs.cli.daemon.Launcher;
 import io.keplerfs.cli.daemon.NodeProcess;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.PathText;
 import io.keplerfs.values.Secrets;
 import java.io.IOException;
@@ -51,7 +52,7 @@ public final class LocalServers implements Servers {
         hasKeys = line.text("api").isPresent();
         count = line.number("nodes", 3, MAX_NODES);
         jar = line.text("jar").map(PathText::setting);
-        if (jar.isPresent() && !Files.isRegularFile(jar.get())) {
+        if (jar.isPresent() && !FileKinds.isFile(jar.get())) {
             throw line.invalid(jar.get() + " is no file");
         }
         chosenOptions = line.list("jvm", "\\s+(?=-)");
