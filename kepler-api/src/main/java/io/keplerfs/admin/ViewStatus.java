@@ -46,9 +46,8 @@ public record ViewStatus(
         return departed.stream()
                 .filter(id -> id.toString().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        new NotFoundException("'" + name + "' matches " + found.size() + " members of view " + epoch
-                                + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
+                .orElseThrow(() -> new NotFoundException("'" + name + "' matches " + found.size() + " members of view "
+                        + epoch + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
     }
 
     /** The role of a member in the view. */

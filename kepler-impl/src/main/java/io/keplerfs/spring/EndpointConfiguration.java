@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -17,6 +18,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.Access")
 final class EndpointConfiguration {
     @Bean
+    @ConditionalOnSingleCandidate(KeplerCluster.class)
     @Conditional(IdIsFree.class)
     KeplerEndpoint keplerActuatorEndpoint(KeplerCluster cluster) {
         return new KeplerEndpoint(cluster);

@@ -90,6 +90,7 @@ final class KeplerEndpoint {
         switch (action) {
             case "drain" -> views.drain(only(nodes));
             case "cancel-drain" -> views.cancelDrain(only(nodes));
+            case "shrink-to" -> views.drainAllBut(nodes);
             case "evict" -> views.evict(only(nodes));
             case "force" -> {
                 if (!acceptsDataLoss || nodes.isEmpty()) {
@@ -98,7 +99,7 @@ final class KeplerEndpoint {
                 }
                 views.force(nodes);
             }
-            default -> throw unknownAction(action, "drain, cancel-drain, evict or force");
+            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, evict or force");
         }
         return views.status();
     }

@@ -7,6 +7,7 @@ import io.keplerfs.node.host.OptionalLibrary;
 import java.io.IOException;
 import java.time.Duration;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -29,11 +30,15 @@ final class NodeConfiguration {
     @Bean
     @ConditionalOnMissingBean({KeplerOptions.class, KeplerNode.class, KeplerCluster.class})
     KeplerOptions keplerOptions(
-            KeplerProperties properties, Environment environment, ObjectProvider<KeplerOptionsCustomizer> customizers) {
+            KeplerProperties properties,
+            Environment environment,
+            ObjectProvider<KeplerOptionsCustomizer> customizers,
+            ListableBeanFactory beans) {
         KeplerOptions.Builder builder = NodeProperties.builder(properties, environment);
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         try {
-            return NodeProperties.checkLabel(NodeProperties.withStoredLabel(builder.build(), environment), environment);
+            KeplerOptions options = new PluginBeans(beans).addTo(builder.build());
+            return NodeProperties.checkLabel(NodeProperties.withStoredLabel(options, environment), environment);
         } catch (IllegalArgumentException contradiction) {
             throw new SetupException(PropertyNames.translate(contradiction), "Correct these properties", contradiction);
         }
@@ -42,7 +47,8 @@ final class NodeConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean({KeplerNode.class, KeplerCluster.class})
-    KeplerNode keplerNode(KeplerOptions options) {
+    KeplerNode keplerNode(KeplerOptions options, ListableBeanFactory beans) {
+        new PluginBeans(beans).warnOfUnused(options);
         if (options.httpPort() != KeplerOptions.NO_HTTP && !OptionalLibrary.NETTY.isUsable()) {
             throw new SetupException(
                     "kepler.http-port is " + options.httpPort()

@@ -73,7 +73,7 @@ final class NodeProperties {
 
     /** Prefers the label of the data directory to the default, because a new container has a new host name. */
     static KeplerOptions withStoredLabel(KeplerOptions options, Environment environment) {
-        if (hasChosenLabel(options, environment) || options.store().isPresent()) {
+        if (hasChosenLabel(options, environment) || options.storeFactory().isPresent() || !options.ownsData()) {
             return options;
         }
         return StoredLabel.in(options.dataDirectory())
@@ -90,7 +90,9 @@ final class NodeProperties {
     static KeplerOptions checkLabel(KeplerOptions options, Environment environment) {
         boolean isChosen =
                 hasChosenLabel(options, environment) || StringUtils.hasText(environment.getProperty("HOSTNAME"));
-        if (!isChosen && (!options.seeds().isEmpty() || options.seedProvider().isPresent())) {
+        if (!isChosen
+                && options.ownsData()
+                && (!options.seeds().isEmpty() || options.seedProvider().isPresent())) {
             throw new SetupException(
                     "The node has seeds, but neither kepler.label nor HOSTNAME is set, so every instance would be called "
                             + options.label(),

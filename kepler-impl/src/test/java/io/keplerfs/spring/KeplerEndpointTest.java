@@ -48,6 +48,7 @@ class KeplerEndpointTest {
     @Test
     void aRefusalSaysWhatIsWrong() {
         withEndpoint(endpoint -> {
+            assertAnswer(endpoint.change("view", "shrink-to", null, null, null, null), 412, "message=");
             assertAnswer(endpoint.show("ring"), 404, "view, repair or upgrade");
             assertAnswer(endpoint.change("view", "kick", "a", null, null, null), 400, "evict");
             assertAnswer(endpoint.change("view", "drain", null, null, null, null), 400, "'node'");
@@ -61,7 +62,7 @@ class KeplerEndpointTest {
 
     @Test
     @Tag("long")
-    void itDrainsANodeByItsLabel() throws Exception {
+    void itDrainsANodeAndShrinksTheCluster() throws Exception {
         try (KeplerTestCluster nodes = KeplerTestCluster.start(4)) {
             KeplerCluster cluster = nodes.node(0).cluster();
             KeplerNode last = nodes.node(3);
@@ -73,6 +74,14 @@ class KeplerEndpointTest {
 
             await().atMost(Duration.ofMinutes(2))
                     .until(() -> cluster.admin().views().status().departed().contains(last.id()));
+
+            assertAnswer(
+                    new KeplerEndpoint(cluster)
+                            .change("view", "shrink-to", nodes.node(0).label(), null, null, null),
+                    200,
+                    "epoch=");
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> cluster.admin().views().status().members().size() == 1);
         }
     }
 

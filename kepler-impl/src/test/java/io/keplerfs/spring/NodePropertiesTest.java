@@ -225,7 +225,8 @@ class NodePropertiesTest {
                 .keplerOptions(
                         new KeplerProperties(environment),
                         environment,
-                        new StaticListableBeanFactory().getBeanProvider(KeplerOptionsCustomizer.class))
+                        new StaticListableBeanFactory().getBeanProvider(KeplerOptionsCustomizer.class),
+                        new StaticListableBeanFactory())
                 .label();
 
         assertThat(label.get()).isEqualTo("first");
