@@ -50,10 +50,11 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <skip>${skipCompilation}</skip>
-              <target>
+              <target xmlns:if="ant:if">
+                <available property="is.clone" file="${project.basedir}/../.git"/>
                 <loadfile property="of.archive" srcFile="${project.basedir}/../.mvn/commit" quiet="true"/>
                 <exec executable="git" dir="${project.basedir}/.." outputproperty="of.clone" errorproperty="git.error"
-                      resultproperty="git.code" failifexecutionfails="false">
+                      if:set="is.clone" failifexecutionfails="false">
                   <arg line="--git-dir=.git rev-parse --revs-only HEAD"/>
                 </exec>
                 <concat destfile="${project.build.outputDirectory}/io/keplerfs/text/kepler-release.txt">
