@@ -112,6 +112,7 @@ class GuideSamplesTest {
 
     private static boolean isGuide(Path file) {
         return file.toString().endsWith(".md")
+                && !file.endsWith("quarkus.md") // Quarkus is no dependency of this build
                 && !file.startsWith(DOCS.resolve("reference"))
                 && !file.startsWith(DOCS.resolve("internals"));
     }
