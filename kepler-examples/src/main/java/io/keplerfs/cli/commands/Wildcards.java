@@ -22,7 +22,7 @@ public final class Wildcards implements IParameterPreprocessor {
     /** For picocli. */
     public Wildcards() {}
 
-    /** Expands the arguments up to the next option. */
+    /** Expands the arguments up to the next option. The parameter must take them all at once, so its arity must be open. */
     @Override
     public boolean preprocess(Stack<String> rest, CommandSpec command, ArgSpec parameter, Map<String, Object> info) {
         List<String> paths = new ArrayList<>();

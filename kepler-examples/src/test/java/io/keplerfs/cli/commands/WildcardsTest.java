@@ -2,13 +2,18 @@ package io.keplerfs.cli.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cli.Terminal;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class WildcardsTest {
     @Test
@@ -22,5 +27,21 @@ class WildcardsTest {
         assertThat(Wildcards.matches(in + "[?].*")).containsExactly(in + "[b].JPG");
         assertThat(Wildcards.matches(in + "*.png")).containsExactly(in + "*.png");
         assertThat(Wildcards.matches("s3://photos/*")).containsExactly("s3://photos/*");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo", "rebuild"})
+    @EnabledOnOs(OS.WINDOWS)
+    void aListOfLocalPathsGetsEveryMatch(String command, @TempDir Path directory) throws IOException {
+        Path a = Files.createFile(directory.resolve("a"));
+        Path b = Files.createFile(directory.resolve("b"));
+
+        List<Path> paths = Terminal.model()
+                .parseArgs(command, directory + "/*", "c", "--json", directory + "/?")
+                .subcommand()
+                .matchedPositional(0)
+                .getValue();
+
+        assertThat(paths).containsExactly(a, b, Path.of("c"), a, b);
     }
 }
