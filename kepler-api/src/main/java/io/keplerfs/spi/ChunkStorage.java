@@ -14,7 +14,8 @@ import java.util.Set;
  * treat ids as plain keys, and do not compare them with the bytes.
  *
  * <p><b>Threads.</b> Several workers of the store call at the same time. Every method may block, but must give up after a timeout,
- * because a node that stops waits for its workers. A read may overlap a put or a delete of the same chunk. Buffers may be direct or
+ * because a node that stops waits for its workers. Puts and deletes of one chunk never overlap, but a read may overlap them.
+ * Buffers may be direct or
  * read-only, and must not be used after the call.
  *
  * <p><b>Failure.</b> Throw whenever the answer is unknown. The node then uses the other owners, and counts nothing as lost. Every call

@@ -55,6 +55,16 @@ public abstract class MembershipContract {
         return "127.0.0.1";
     }
 
+    /** False if the port belongs to the application, such as that of its web server. The tests of binding are then skipped. */
+    protected boolean ownsPort() {
+        return true;
+    }
+
+    /** True if it is intended that each node without seeds founds a cluster, and that these clusters merge later. */
+    protected boolean foundsAloneWithoutSeeds() {
+        return false;
+    }
+
     /** Time between probes in these tests. */
     protected Duration probeInterval() {
         return Duration.ofMillis(200);
@@ -375,6 +385,33 @@ public abstract class MembershipContract {
                         .doesNotContain(Optional.empty()));
     }
 
+    /** A node founds a cluster at once if its seeds name nobody else. Until a registry has answered, it is a seed without a node. */
+    @Test
+    void nodesThatAreFoundWithoutSeedsAreAmongTheSeeds() throws Exception {
+        assumeTrue(!foundsAloneWithoutSeeds(), "each node founds a cluster on purpose");
+        GossipNode member = start(bind().in(CLUSTER));
+        GossipNode witness = start(bind().in(CLUSTER), member.seed());
+        awaitAlive(member, witness);
+
+        GossipNode newcomer = start(bind());
+        boolean looksAlone = newcomer.membership().seeds().stream()
+                .allMatch(seed -> seed.node().equals(Optional.of(newcomer.id())));
+
+        if (looksAlone) {
+            await().during(WATCHED)
+                    .atMost(PATIENCE)
+                    .failFast(
+                            "seeds() named no other node after start(), but the membership has found one",
+                            () -> !newcomer.meetings.isEmpty())
+                    .until(newcomer.meetings::isEmpty);
+        } else {
+            patiently()
+                    .untilAsserted(() -> assertThat(newcomer.membership().seeds())
+                            .extracting(Membership.Seed::node)
+                            .containsAnyOf(Optional.of(member.id()), Optional.of(witness.id())));
+        }
+    }
+
     @Test
     void aSeedWithAnotherSecretIsKnownToRefuse() throws Exception {
         GossipNode one = startWithSecret("sesame", bind().in(CLUSTER));
@@ -451,6 +488,7 @@ public abstract class MembershipContract {
 
     @Test
     void aPortThatIsTakenIsRefusedByItsNumber() throws Exception {
+        assumeTrue(ownsPort(), "the port belongs to the application");
         int taken = bind().self().address().gossipPort();
         assumeTrue(taken != 0, "this membership has no ports");
         Membership second = newMembership();
@@ -469,9 +507,11 @@ public abstract class MembershipContract {
         one.membership().close();
         one.membership().close();
 
-        Membership next = newMembership();
-        assertThat(next.bind(bindHost(), port)).isEqualTo(port);
-        next.close();
+        if (ownsPort()) {
+            Membership next = newMembership();
+            assertThat(next.bind(bindHost(), port)).isEqualTo(port);
+            next.close();
+        }
     }
 
     @Test

@@ -17,8 +17,11 @@ import io.keplerfs.spi.TransportException;
 import io.keplerfs.spi.contract.TransportNodes.Node;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +42,56 @@ public abstract class TransportContract extends TransportAnswers {
     private static final int FLOOD_BODY_BYTES = 16 << 10;
     /** For calls that must not time out. */
     private static final Duration VERY_LONG = Duration.ofHours(1);
+
+    /** False if the port belongs to the application, such as that of its web server. The tests of binding are then skipped. */
+    protected boolean ownsPort() {
+        return true;
+    }
+
+    /** False if calls do not travel over TCP to the port of the {@link Peer}. The suite then cannot check {@link Transport#encrypts}. */
+    protected boolean usesTcp() {
+        return true;
+    }
+
+    // ---- secrecy
+
+    @ParameterizedTest
+    @EnumSource(Lane.class)
+    void aTransportThatEncryptsShowsNothingAndTakesNoReplay(Lane lane) throws Exception {
+        String secret = "the-secret-of-this-cluster";
+        String content = "confidential";
+        AtomicInteger handled = new AtomicInteger();
+        Node server = nodes.start(nodes.newId(), 0, secret, (from, request, responder) -> {
+            handled.incrementAndGet();
+            TransportNodes.echo(from, request, responder);
+        });
+        assumeTrue(server.transport().encrypts(), "this transport does not encrypt, so a node with a secret warns");
+        assumeTrue(usesTcp() && server.peer().transferPort() != 0, "this transport has no TCP port");
+        Node client = nodes.start(nodes.newId(), 0, secret, TransportNodes::echo);
+        byte[] plain = content.getBytes(StandardCharsets.UTF_8);
+        // With a period of 13 bytes, the content begins at each of the three alignments of Base64.
+        String text = (content + " ").repeat(3);
+
+        try (RecordingRelay relay = new RecordingRelay(server.peer())) {
+            client.transport()
+                    .call(relay.start(), lane, message(text, text.getBytes(StandardCharsets.UTF_8)), PATIENCE)
+                    .join();
+            assertThat(relay.text())
+                    .as("bytes on the network")
+                    .isNotEmpty()
+                    .doesNotContain(
+                            secret,
+                            content,
+                            Base64.getEncoder().encodeToString(plain),
+                            HexFormat.of().formatHex(plain));
+
+            relay.replay();
+            await().during(SHORT)
+                    .atMost(PATIENCE)
+                    .failFast("the handler got a replayed request", () -> handled.get() > 1)
+                    .until(() -> handled.get() == 1);
+        }
+    }
 
     // ---- failures
 
@@ -161,6 +214,7 @@ public abstract class TransportContract extends TransportAnswers {
 
     @Test
     void aPortThatIsTakenIsRefusedByItsNumber() throws Exception {
+        assumeTrue(ownsPort(), "the port belongs to the application");
         Node first = nodes.start(TransportNodes::echo);
         int taken = first.peer().transferPort();
         assumeTrue(taken != 0, "this transport has no ports");
@@ -338,7 +392,9 @@ public abstract class TransportContract extends TransportAnswers {
         failureOf(client.ask(server, "?"));
         assertThat(client.transport().reachable(server.peer())).isFalse();
 
-        nodes.restart(server, TransportNodes::echo);
+        Node back = nodes.restart(server, TransportNodes::echo);
+        assumeTrue(ownsPort() || back.peer().equals(server.peer()), "the application has another port now");
+
         await().atMost(PATIENCE).until(() -> client.transport().reachable(server.peer()));
     }
 

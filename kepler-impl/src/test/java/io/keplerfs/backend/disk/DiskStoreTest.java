@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk;
 
+import io.keplerfs.BuiltIns;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.contract.StoreContract;
 import io.keplerfs.values.ChunkId;
@@ -16,12 +17,12 @@ class DiskStoreTest extends StoreContract {
 
     @Override
     protected Store create() throws IOException {
-        return DiskStore.open(DiskFixture.options(directory));
+        return BuiltIns.store(localIn(directory));
     }
 
     @Override
     protected Optional<Store> reopen() throws IOException {
-        return Optional.of(DiskStore.open(DiskFixture.options(directory)));
+        return Optional.of(BuiltIns.store(localIn(directory)));
     }
 
     @Override

@@ -12,6 +12,12 @@ class MemoryMembershipTest extends MembershipContract {
         return network.newMembership();
     }
 
+    /** A node of a test waits for no vote. Its empty cluster dissolves at the first greeting, which takes no time here. */
+    @Override
+    protected boolean foundsAloneWithoutSeeds() {
+        return true;
+    }
+
     /** As {@link io.keplerfs.InMemoryNetwork} promises: a closed node has left. */
     @Override
     protected MemberState afterSilence() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.contract.StoreContract;
 import io.keplerfs.values.NodeId;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,7 +19,7 @@ class MemoryStoreTest extends StoreContract {
 
     @Override
     protected Store create() {
-        return new MemoryStore(NODE, Runnable::run);
+        return new MemoryStore(NODE, Runnable::run, localIn(Path.of("unused")).clusterMillis());
     }
 
     @Test
