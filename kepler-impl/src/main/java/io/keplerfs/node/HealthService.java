@@ -12,6 +12,7 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.gateway.http.call.HealthCheck;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -32,6 +33,7 @@ record HealthService(
         RedundancyCheck redundancy,
         ClusterContact contact,
         IdentityGuard guard,
+        ApplicationCalls calls,
         Provisioning provisioning)
         implements HealthCheck {
     private enum Condition {

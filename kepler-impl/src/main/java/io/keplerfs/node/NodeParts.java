@@ -257,7 +257,16 @@ public final class NodeParts {
         new DiskUsageRpc(rpc).serve(store);
         ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding);
         return new HealthService(
-                rpc, store, disk, environment.clock(), views, redundancy, contact, guard, new Provisioning());
+                rpc,
+                store,
+                disk,
+                environment.clock(),
+                views,
+                redundancy,
+                contact,
+                guard,
+                environment.calls(),
+                new Provisioning());
     }
 
     private EmbeddedCluster.Admin buildAdmin(
