@@ -299,7 +299,8 @@ public final class PutOptions {
     }
 
     /**
-     * The longest wait for a free buffer, and for the final commit. A node that takes no byte of a chunk for 15 s counts
+     * The longest wait for each of these: a turn on a busy node, a free buffer, the final commit.
+     * A node that takes no byte of a chunk for 15 s counts
      * as failed, whatever this timeout is.
      */
     public Duration timeout() {

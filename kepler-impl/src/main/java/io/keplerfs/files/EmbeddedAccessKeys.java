@@ -25,6 +25,7 @@ import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.NameRules;
@@ -120,7 +121,7 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
 
     @Override
     public CompletableFuture<AccessKeyPage> listPageAsync(ListOptions options) {
-        return calls.read(() -> {
+        return calls.read(Demand.LISTING, () -> {
             NameRules.checkListing(options);
             return services.lister
                     .inTurn(() -> services.registerReader.listPage(BucketRecord.KEYS, options, TIMEOUT))

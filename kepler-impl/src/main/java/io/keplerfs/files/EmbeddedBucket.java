@@ -20,6 +20,7 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.write.FileJoiner;
@@ -47,6 +48,14 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     @Override
     public FileInfo put(String key, byte[] content, PutOptions options) throws KeplerException {
         try {
+            // The put of a stream notices an interrupt before it writes anything.
+            if (!runsApplicationCode(options)
+                    && services.writer.inline().fits(name, content.length, options)
+                    && !Thread.currentThread().isInterrupted()) {
+                return services.streams(async)
+                        .onCaller(
+                                name + "/" + key, InputStream.nullInputStream(), options, putOf(key, content, options));
+            }
             return put(key, new ByteArrayInputStream(content), withTotal(options, content.length));
         } catch (KeplerException outcome) {
             throw outcome;
@@ -63,24 +72,33 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, byte[] content, PutOptions options) {
         // A function of the application runs on a worker, as a stream does.
-        if (options.progress() != ProgressListener.NONE || options.notesAtEnd().isPresent()) {
+        if (runsApplicationCode(options)) {
             return putAsync(key, new ByteArrayInputStream(content), withTotal(options, content.length));
         }
         if (!services.writer.inline().fits(name, content.length, options)) {
             return services.streams(async).ofArray(name + "/" + key, content, options, putOf(key, options));
         }
-        return async.write(
-                options.version(),
-                (version, patience) -> watched("put", key, () -> {
-                    check(key, options);
-                    return services.writer.putInline(
-                            name, key, new Manifest.Inline(content), options, version, patience);
-                }));
+        return async.write(Demand.put(name, key, content.length, options), options.version(), (version, patience) -> {
+            check(key, options);
+            return services.writer.putInline(name, key, new Manifest.Inline(content), options, version, patience);
+        });
     }
 
     private <T> CompletableFuture<T> watched(String call, String key, AsyncCalls.Call<T> work)
             throws InvalidRequestException {
         return async.running().watched(call, name, key, work);
+    }
+
+    private static boolean runsApplicationCode(PutOptions options) {
+        return options.progress() != ProgressListener.NONE
+                || options.notesAtEnd().isPresent();
+    }
+
+    private StreamCalls.Put<FileInfo> putOf(String key, byte[] small, PutOptions options) {
+        return (source, patience) -> watched("put", key, () -> {
+            check(key, options);
+            return services.writer.putWhole(name, key, small, services.loop.nanoTime(), source, options, patience);
+        });
     }
 
     private StreamCalls.Put<FileInfo> putOf(String key, PutOptions options) {
@@ -94,14 +112,15 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         List<Piece> fixed = List.copyOf(pieces);
         return async.write(
+                Demand.of(Demand.Kind.JOIN, options).named("join", name, key),
                 options.version(),
-                (version, patience) -> watched("join", key, () -> {
+                (version, patience) -> {
                     FileJoiner.refuseFast(options);
                     check(key, options);
                     NameRules.checkPieces(fixed);
                     return services.joiner.join(
                             name, key, fixed, options.isRetry() ? options : options.withVersion(version), patience);
-                }));
+                });
     }
 
     @Override
@@ -133,36 +152,34 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
-        return async.read(() -> watched("get", key, () -> {
+        return async.read(Demand.of(Demand.Kind.GET, options.timeout()).named("get", name, key), () -> {
             NameRules.checkFile(name, key);
             return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, async, options)
                     .run(name, key, Optional.empty());
-        }));
+        });
     }
 
     @Override
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
-        return async.read(() -> watched("get", key, () -> {
+        return async.read(Demand.of(Demand.Kind.HEAD, options.timeout()).named("get", name, key), () -> {
             NameRules.checkFile(name, key);
             return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, async, options)
                     .head(name, key);
-        }));
+        });
     }
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
-        return async.write(
-                options.version(),
-                (version, patience) -> watched("delete", key, () -> {
-                    NameRules.checkFile(name, key);
-                    refuseFastConditions(options.durability(), WriteCondition.of(options));
-                    return services.writer.delete(name, key, options, version, patience);
-                }));
+        return async.write(Demand.delete(name, key, options), options.version(), (version, patience) -> {
+            NameRules.checkFile(name, key);
+            refuseFastConditions(options.durability(), WriteCondition.of(options));
+            return services.writer.delete(name, key, options, version, patience);
+        });
     }
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return async.read(() -> {
+        return async.read(Demand.of(Demand.Kind.CHANGES, PutOptions.DEFAULT_TIMEOUT), () -> {
             NameRules.checkBucket(name);
             return services.changes.page(name, cursor);
         });
@@ -180,10 +197,10 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
 
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
-        return async.read(() -> watched("list", options.prefix(), () -> {
+        return async.read(Demand.LISTING.named("list", name, options.prefix()), () -> {
             NameRules.checkBucket(name);
             NameRules.checkListing(options);
             return services.lister.list(name, options);
-        }));
+        });
     }
 }

@@ -45,6 +45,7 @@ import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.NameRules;
@@ -95,7 +96,7 @@ public final class EmbeddedCluster
                 node,
                 new FileServices(node, clock, admin.status::emit, admin.status::peers),
                 admin,
-                new AsyncCalls(running, node.registers(), callbacks));
+                new AsyncCalls(running, node.loop(), node.registers(), callbacks));
         new ReplacedVersionCleanup.Runner(node, services.buckets, services.historyReader, services.conflicts).start();
     }
 
@@ -119,7 +120,7 @@ public final class EmbeddedCluster
     /** For the gateway. Its callbacks never block, so they run on the thread that ends the call, often the loop. */
     public EmbeddedCluster forGateway() {
         return new EmbeddedCluster(
-                node, services, admin, new AsyncCalls(calls.running(), node.registers(), Runnable::run));
+                node, services, admin, new AsyncCalls(calls.running(), node.loop(), node.registers(), Runnable::run));
     }
 
     /** For tests of the parts. */
@@ -191,15 +192,18 @@ public final class EmbeddedCluster
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return calls.read(() -> services.lister
-                .inTurn(() -> services.registerReader.listAll(
-                        BucketRecord.BUCKETS, EmbeddedCluster::bucketInfo, PutOptions.DEFAULT_TIMEOUT))
-                .thenApply(all -> all.stream().filter(EmbeddedCluster::isListed).toList()));
+        return calls.read(
+                Demand.LISTING,
+                () -> services.lister
+                        .inTurn(() -> services.registerReader.listAll(
+                                BucketRecord.BUCKETS, EmbeddedCluster::bucketInfo, PutOptions.DEFAULT_TIMEOUT))
+                        .thenApply(all ->
+                                all.stream().filter(EmbeddedCluster::isListed).toList()));
     }
 
     @Override
     public CompletableFuture<BucketPage> bucketPageAsync(ListOptions options) {
-        return calls.read(() -> {
+        return calls.read(Demand.LISTING, () -> {
             NameRules.checkListing(options);
             return services.lister
                     .inTurn(() ->
@@ -276,10 +280,12 @@ public final class EmbeddedCluster
                     + ": the index must be at least 0, and the limit 1 to "
                     + MOST_CHUNKS));
         }
-        return calls.read(() -> forGateway()
-                .bucket(bucket)
-                .snapshotAsync(key, GetOptions.defaults())
-                .thenCompose(file -> ((EmbeddedFileSnapshot) file).chunks(from, limit)));
+        return calls.read(
+                Demand.EXEMPT,
+                () -> forGateway()
+                        .bucket(bucket)
+                        .snapshotAsync(key, GetOptions.defaults())
+                        .thenCompose(file -> ((EmbeddedFileSnapshot) file).chunks(from, limit)));
     }
 
     @Override

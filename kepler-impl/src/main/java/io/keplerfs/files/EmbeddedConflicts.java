@@ -13,6 +13,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.ConflictRecord;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.spi.RegisterKey;
@@ -31,7 +32,7 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<ConflictPage> listPageAsync(ListOptions options) {
-        return calls.read(() -> {
+        return calls.read(Demand.LISTING, () -> {
             if (options.delimiter().isPresent() || options.consistency() != Consistency.QUORUM) {
                 throw new InvalidRequestException(
                         "conflicts are listed one by one and with a quorum. Leave delimiter and consistency out");
@@ -47,13 +48,22 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
         Supplier<CompletableFuture<ConflictRecord>> find = () -> services.buckets
                 .spaceOf(bucket.name(), options.timeout())
                 .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()));
-        return calls.read(() -> requireBucketOf(key, options.timeout())
-                .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()))
-                .thenApply(record -> {
-                    FileInfo info = record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
-                    return new EmbeddedFileSnapshot(
-                            services.chunks, services.partLists, info, record.manifest(), options, calls, find::get);
-                }));
+        return calls.read(
+                Demand.of(Demand.Kind.GET, options.timeout()),
+                () -> requireBucketOf(key, options.timeout())
+                        .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()))
+                        .thenApply(record -> {
+                            FileInfo info =
+                                    record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
+                            return new EmbeddedFileSnapshot(
+                                    services.chunks,
+                                    services.partLists,
+                                    info,
+                                    record.manifest(),
+                                    options,
+                                    calls,
+                                    find::get);
+                        }));
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,41 +26,47 @@ record EmbeddedMirrors(Function<Patience, Mirrors> mirrors, AsyncCalls calls)
 
     @Override
     public CompletableFuture<List<FollowerStatus>> listAsync() {
-        return calls.read(() -> mirrors.apply(calls.patience()).listAsync());
+        return calls.read(Demand.EXEMPT, () -> mirrors.apply(calls.patience()).listAsync());
     }
 
     @Override
     public CompletableFuture<FollowerStatus> addAsync(String bucket, String target, MirrorOptions options) {
-        return calls.write((version, patience) -> mirrors.apply(patience).addAsync(bucket, target, options));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).addAsync(bucket, target, options));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> addWebhookAsync(String bucket, String target, List<EventFilter> filters) {
-        return calls.write((version, patience) -> mirrors.apply(patience).addWebhookAsync(bucket, target, filters));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).addWebhookAsync(bucket, target, filters));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> pauseAsync(String bucket, String target) {
-        return calls.write((version, patience) -> mirrors.apply(patience).pauseAsync(bucket, target));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).pauseAsync(bucket, target));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> resumeAsync(String bucket, String target) {
-        return calls.write((version, patience) -> mirrors.apply(patience).resumeAsync(bucket, target));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).resumeAsync(bucket, target));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> restartAsync(String bucket, String target, Start from) {
-        return calls.write((version, patience) -> mirrors.apply(patience).restartAsync(bucket, target, from));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).restartAsync(bucket, target, from));
     }
 
     @Override
     public CompletableFuture<List<FollowerStatus.FailedKey>> failedKeysAsync(String bucket, String target) {
-        return calls.read(() -> mirrors.apply(calls.patience()).failedKeysAsync(bucket, target));
+        return calls.read(Demand.EXEMPT, () -> mirrors.apply(calls.patience()).failedKeysAsync(bucket, target));
     }
 
     @Override
     public CompletableFuture<Boolean> removeAsync(String bucket, String target) {
-        return calls.write((version, patience) -> mirrors.apply(patience).removeAsync(bucket, target));
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).removeAsync(bucket, target));
     }
 }

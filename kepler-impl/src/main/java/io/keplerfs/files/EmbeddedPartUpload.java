@@ -20,6 +20,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.write.FileJoiner;
@@ -68,7 +69,7 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAfterAsync(int after, int limit) {
-        return async.read(() -> {
+        return async.read(Demand.LISTING, () -> {
             if (after < 0 || limit < 1 || limit > MAX_PARTS) {
                 throw new InvalidRequestException("parts after " + after + ", at most " + limit
                         + ": the number must be at least 0, and the limit 1 to " + MAX_PARTS);
@@ -107,13 +108,14 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
     private StreamCalls.Put<PartInfo> putOf(int number, PutOptions options) {
         return (source, patience) -> {
             check(options);
-            return find().thenCompose(upload -> services.parts.put(upload, number, source, options, patience));
+            return find().thenCompose(upload -> source.readInTurn(
+                    services.loop, options, () -> services.parts.put(upload, number, source, options, patience)));
         };
     }
 
     @Override
     public CompletableFuture<PartInfo> joinAsync(int number, Piece piece, PutOptions options) {
-        return async.write((unused, patience) -> {
+        return async.write(Demand.of(Demand.Kind.JOIN, options), (unused, patience) -> {
             check(options);
             NameRules.checkPieces(List.of(piece));
             return find().thenCompose(upload -> services.parts.join(upload, number, piece, options, patience));
@@ -123,13 +125,16 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
     @Override
     public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
         return async.write(
-                options.version(), (version, patience) -> complete(Optional.empty(), options, version, patience));
+                Demand.of(Demand.Kind.JOIN, options),
+                options.version(),
+                (version, patience) -> complete(Optional.empty(), options, version, patience));
     }
 
     @Override
     public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
         List<PartChoice> fixed = List.copyOf(parts);
         return async.write(
+                Demand.of(Demand.Kind.JOIN, options),
                 options.version(),
                 (version, patience) -> complete(Optional.of(PartCompletion.tagsOf(fixed)), options, version, patience));
     }

@@ -10,6 +10,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.write.FileJoiner;
@@ -26,7 +27,7 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
 
     @Override
     public CompletableFuture<PartUpload> beginAsync(String key, Optional<PartLayout> layout, PutOptions options) {
-        return async.read(() -> {
+        return async.read(Demand.of(Demand.Kind.OTHER, options.timeout()), () -> {
             NameRules.checkFile(bucket, key);
             NameRules.checkDescription(options);
             FileJoiner.refuseFast(options);
@@ -50,7 +51,7 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
 
     @Override
     public CompletableFuture<PartUploadPage> listPageAsync(ListOptions options) {
-        return async.read(() -> {
+        return async.read(Demand.LISTING, () -> {
             NameRules.checkBucket(bucket);
             NameRules.checkListing(options);
             return services.buckets

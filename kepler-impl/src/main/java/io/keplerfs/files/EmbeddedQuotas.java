@@ -7,6 +7,7 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.admin.UsagePage;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.NameRules;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +29,7 @@ record EmbeddedQuotas(FileServices services, AsyncCalls calls) implements Quotas
 
     @Override
     public CompletableFuture<UsagePage> usagePageAsync(ListOptions options) {
-        return calls.read(() -> {
+        return calls.read(Demand.LISTING, () -> {
             NameRules.checkListing(options);
             return services.usage.page(options);
         });

@@ -22,6 +22,7 @@ import io.keplerfs.files.commit.HistoryEdit;
 import io.keplerfs.files.commit.Holds;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.format.BucketRecord;
@@ -53,7 +54,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
-        return calls.read(() -> calls.running().watched("list", bucket, options.prefix(), () -> {
+        return calls.read(Demand.LISTING.named("list", bucket, options.prefix()), () -> {
             NameRules.checkBucket(bucket);
             NameRules.checkListing(options);
             return services.buckets
@@ -61,12 +62,12 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                     .thenCompose(record -> services.lister.inTurn(() -> new VersionLister(
                                     services.loop, services.registerReader, services.versions, bucket, record, options)
                             .run(afterVersion)));
-        }));
+        });
     }
 
     @Override
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
-        return calls.read(() -> {
+        return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), () -> {
             NameRules.checkFile(bucket, key);
             return services.buckets.registerOf(bucket, key, TIMEOUT).thenCompose(register -> find(register, version));
         });
@@ -87,35 +88,31 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
-        return calls.read(() -> calls.running().watched("get", bucket, key, () -> {
+        return calls.read(Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key), () -> {
             NameRules.checkFile(bucket, key);
             return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, calls, options)
                     .run(bucket, key, Optional.of(version));
-        }));
+        });
     }
 
     @Override
     public CompletableFuture<Optional<FileVersion>> deleteAsync(String key, VersionId version, DeleteOptions options) {
-        return calls.write(
-                options.version(),
-                (write, patience) -> calls.running().watched("delete", bucket, key, () -> {
-                    NameRules.checkFile(bucket, key);
-                    if (options.durability() == Durability.FAST) {
-                        throw new InvalidRequestException(
-                                "the removal of a version cannot be fast. Use durability quorum or all");
-                    }
-                    return services.buckets
-                            .registerOf(bucket, key, options.timeout())
-                            .thenCompose(register -> {
-                                Removal removal = new Removal(new Holds(services.loop, register), version, options);
-                                return services.quotas
-                                        .noted(
-                                                register,
-                                                services.historyWriter.commitInTurn(
-                                                        register, write, removal, Terms.of(options, patience)))
-                                        .thenApply(done -> removal.removed);
-                            });
-                }));
+        return calls.write(Demand.delete(bucket, key, options), options.version(), (write, patience) -> {
+            NameRules.checkFile(bucket, key);
+            if (options.durability() == Durability.FAST) {
+                throw new InvalidRequestException(
+                        "the removal of a version cannot be fast. Use durability quorum or all");
+            }
+            return services.buckets.registerOf(bucket, key, options.timeout()).thenCompose(register -> {
+                Removal removal = new Removal(new Holds(services.loop, register), version, options);
+                return services.quotas
+                        .noted(
+                                register,
+                                services.historyWriter.commitInTurn(
+                                        register, write, removal, Terms.of(options, patience)))
+                        .thenApply(done -> removal.removed);
+            });
+        });
     }
 
     private static final class Removal implements HistoryEdit {
@@ -165,7 +162,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
-        return calls.write((write, patience) -> {
+        return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, patience) -> {
             NameRules.checkFile(bucket, seen.key());
             NameRules.checkNotes(notes);
             return services.buckets

@@ -31,7 +31,11 @@ record StreamCalls(NodeContext.Workers workers, AsyncCalls async, Semaphore perm
     /** @param what the name of the file, for messages */
     <T> T onCaller(String what, InputStream content, PutOptions options, Put<T> put) throws IOException {
         UploadSource source = new UploadSource(what, content, options.progress(), async.running(), null);
-        return async.running().run(async.running().writing(source.commit()), () -> source.waitFor(start(put, source)));
+        return async.running()
+                .run(
+                        options.timeout(),
+                        async.running().writing(source.commit()),
+                        () -> source.waitFor(start(put, source)));
     }
 
     <T> CompletableFuture<T> onWorker(String what, InputStream content, PutOptions options, Put<T> put) {
@@ -53,7 +57,7 @@ record StreamCalls(NodeContext.Workers workers, AsyncCalls async, Semaphore perm
     private <T> CompletableFuture<T> on(
             Executor reader, String what, InputStream content, PutOptions options, Put<T> put) {
         UploadSource source = new UploadSource(what, content, options.progress(), async.running(), reader);
-        return async.upload(source, () -> start(put, source));
+        return async.upload(source, options.timeout(), () -> start(put, source));
     }
 
     private <T> CompletableFuture<T> start(Put<T> put, UploadSource source) throws InvalidRequestException {

@@ -16,6 +16,7 @@ import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.gateway.http.call.HealthCheck;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,9 @@ record HealthService(
         ApplicationCalls calls,
         Provisioning provisioning)
         implements HealthCheck {
+    /** A loop that stands still for so long is unlikely to go on. */
+    private static final Duration LONGEST_STALL = Duration.ofMinutes(1);
+
     private enum Condition {
         FAILED,
         UNREADY,
@@ -65,7 +69,7 @@ record HealthService(
         if (!own.ready()) {
             return Optional.of(own.reason());
         }
-        return views.ownsData() ? redundancy.unfinishedWork().join() : Optional.empty();
+        return views.ownsData() ? calls.probe(redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff())).join() : Optional.empty();
     }
 
     /** Why this node serves no call of the application or of a gateway. Empty if it serves. */
@@ -80,6 +84,9 @@ record HealthService(
 
     @Override
     public CompletableFuture<NodeHealth> liveness() {
+        if (calls.hasFailed() || calls.stall().compareTo(LONGEST_STALL) >= 0) {
+            return completedFuture(Condition.FAILED.because(calls.whyCutOff()));
+        }
         return completedFuture(store.failed()
                 .map(cause ->
                         Condition.FAILED.because("the disk failed: " + cause + ". Repair it and restart the node"))
@@ -89,6 +96,13 @@ record HealthService(
     /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
+        return calls.probe(() -> check(withRedundant), () -> {
+            NodeHealth liveness = liveness().join();
+            return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
+        });
+    }
+
+    private CompletableFuture<NodeHealth> check(boolean withRedundant) {
         if (store.failed().isPresent()) {
             return liveness();
         }

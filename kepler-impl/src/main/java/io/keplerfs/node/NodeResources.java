@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.repair.TombstoneSweep;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.CallBudget;
 import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.node.host.CloseStack;
@@ -12,6 +13,7 @@ import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.settings.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -31,6 +33,9 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
     private static final int MAX_BLOCKING = 96;
     /** Uploads and reads may each fill an eighth of the heap with chunks. */
     private static final int HEAP_SHARE = 8;
+
+    /** The heap that the fixed limits of a node are made for. */
+    private static final long LEAST_HEAP_BYTES = 256L << 20;
     /** A listing may hold 16 MiB, and all of them an eighth of the heap. */
     private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
     /** Small reads that are on their way at the same time. Half of what another node accepts. */
@@ -62,6 +67,23 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
                     "{} threads of the closed node still run, because a stream or callback of the application does not return",
                     workers.getActiveCount());
         }
+    }
+
+    CallBudget budget() {
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        heapWarning(heapBytes, options.chunkSizeBytes()).ifPresent(log::warn);
+        return CallBudget.ofHeap(heapBytes);
+    }
+
+    /** Uploads and reads get four chunks each, however small the heap is. */
+    static Optional<String> heapWarning(long heapBytes, int chunkBytes) {
+        long neededBytes = Math.max(LEAST_HEAP_BYTES, 4L * HEAP_SHARE * chunkBytes);
+        // Some collectors report up to a ninth less than -Xmx.
+        return heapBytes >= neededBytes / 8 * 7
+                ? Optional.empty()
+                : Optional.of("the heap of " + (heapBytes >> 20)
+                        + " MiB is too small for a node under load, which fails when memory runs out. Start Java with -Xmx"
+                        + (neededBytes >> 20) + "m or more");
     }
 
     NodeContext.Limits limits() {

@@ -166,6 +166,7 @@ final class NodeStartup {
             startFollowers(parts, targets.values());
         }
 
+        startWatchdog(opened.environment());
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
         RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
         KeplerNode node = new EmbeddedNode(
@@ -175,6 +176,15 @@ final class NodeStartup {
             access.keepKeysFresh();
         }
         return node;
+    }
+
+    private void startWatchdog(NodeParts.Environment node) {
+        CloseStack network = new CloseStack();
+        network.add(node.transport());
+        network.add(node.membership());
+        closeStack
+                .add(new Watchdog(threads, node.loop(), node.calls(), network::close))
+                .start();
     }
 
     private static int advertised(int configuredPort, int boundPort) {
@@ -217,8 +227,8 @@ final class NodeStartup {
     }
 
     /** A twin would tell the others that its original leaves. */
-    private static void leave(NodeParts parts) {
-        if (!parts.isTwin()) {
+    private void leave(NodeParts parts) {
+        if (!parts.isTwin() && threads.failure().cause() == null) {
             parts.environment().membership().leave(LEAVE_TIMEOUT);
         }
     }
@@ -227,15 +237,16 @@ final class NodeStartup {
     private Opened open() throws IOException {
         NodeContext.Workers workers = resources.workers();
         CallbackExecutor callbacks = closeStack.add(new CallbackExecutor(
-                threads.of("callback"), options.callbackExecutor(), NodeResources.WORKERS_TIMEOUT));
-        ApplicationCalls calls = new ApplicationCalls(options.label(), callTimes);
+                threads.forApplication("callback"), options.callbackExecutor(), NodeResources.WORKERS_TIMEOUT));
+        ApplicationCalls calls =
+                new ApplicationCalls(options.label(), callTimes, threads.failure(), resources.budget());
         closeStack.add(calls::cutOff);
         Backends.Storage storage = backends.openStore(time::millis);
         Store store = storage.store();
-        ThreadLoop loop = closeStack.add(new ThreadLoop(threads.of("loop"), time, random));
+        ThreadLoop loop = closeStack.add(new ThreadLoop(threads.of("loop"), time, random, threads.failure()));
         HybridClock clock = openClock(loop, store);
         Run run = Run.begin(store, random.nextLong()).join();
-        Listeners listeners = closeStack.add(new Listeners(threads.of("events"), flight::tell));
+        Listeners listeners = closeStack.add(new Listeners(threads.forApplication("events"), flight::tell));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
                 watch("transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
@@ -360,6 +371,7 @@ final class NodeStartup {
         measures.addAll(parts.repairMeasures());
         measures.addAll(parts.levelMeasures());
         measures.addAll(parts.diskMeasures());
+        measures.addAll(parts.environment().calls().budget().measures());
         certificatesByPort.forEach((port, files) -> measures.add(files.measure(port)));
         return measures;
     }

@@ -1,7 +1,6 @@
 package io.keplerfs.backend.swim;
 
 import io.keplerfs.SeedProvider;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -65,7 +64,7 @@ final class ProvidedSeeds {
             }
             last = answer;
             failing = false;
-        } catch (IOException | RuntimeException | LinkageError failure) {
+        } catch (Throwable failure) { // An error of the application must not fail the node.
             warnOnce("failed", failure);
         }
     }

@@ -2,6 +2,7 @@ package io.keplerfs.backend.swim;
 
 import io.keplerfs.SeedProvider;
 import io.keplerfs.backend.swim.EnvelopeCodec.Envelope;
+import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -95,9 +96,9 @@ final class SwimRunner implements AutoCloseable {
         exchanges = new TcpExchanges(codec, resolver, counters, nanoClock, local.threads());
         datagrams = new Datagrams(sockets.udp(), codec, resolver, exchanges, counters);
         threads = List.of(
-                local.threads().newThread(this::run),
-                local.threads().newThread(() -> datagrams.receive(this::receive)),
-                local.threads().newThread(() -> exchanges.serve(sockets.tcp(), this::answer)));
+                local.threads().newThread(NodeFailure.vital(this::run)),
+                local.threads().newThread(NodeFailure.vital(() -> datagrams.receive(this::receive))),
+                local.threads().newThread(NodeFailure.vital(() -> exchanges.serve(sockets.tcp(), this::answer))));
     }
 
     void start() {

@@ -1,6 +1,7 @@
 package io.keplerfs.backend.tcp;
 
 import io.keplerfs.base.async.Lazy;
+import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.base.net.Lobby;
 import io.keplerfs.base.net.ThrowawayIdentity;
 import io.keplerfs.base.net.TlsIdentity;
@@ -111,8 +112,8 @@ public final class TcpTransport implements Transport {
         running = new Running(context, acceptor, bodies, dialing, new Dialer(context, dialing), ticker);
         boolean complete = false;
         try {
-            context.threads().start("tcp-limits", ticker);
-            context.threads().start("tcp-accept", acceptor::run);
+            context.threads().start("tcp-limits", NodeFailure.vital(ticker));
+            context.threads().start("tcp-accept", NodeFailure.vital(acceptor::run));
             complete = true;
         } finally {
             if (!complete) {

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -45,7 +46,12 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     @GuardedBy("this")
     private boolean broken;
 
+    /** What {@link #current} takes of the budget for small pieces. */
+    @GuardedBy("this")
+    private int reservedBytes;
+
     private final long end;
+    private final Duration timeout;
 
     /** @param reader reads from {@code offset} up to {@code end} */
     ChunkStream(Loop loop, ApplicationCalls calls, FileRangeReader reader, long offset, long end) {
@@ -54,6 +60,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
         this.reader = reader;
         this.nextOffset = offset;
         this.end = end;
+        this.timeout = reader.timeout();
     }
 
     @Override
@@ -71,7 +78,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     /** Lets the gateway copy from a chunk to the buffer of a socket, without an array in between. */
     @Override
     public int read(ByteBuffer target) throws IOException {
-        return calls.carryOn(calls.reading(), () -> readPiece(target));
+        return calls.carryOn(timeout, calls.reading(), () -> readPiece(target));
     }
 
     @Override
@@ -94,7 +101,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
                     nextOffset += bytes;
                     return bytes;
                 }
-                current = NOTHING;
+                dropPiece();
                 if (nextOffset == end) {
                     reader.close();
                     return -1;
@@ -119,15 +126,38 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
 
     private synchronized void use(ByteBuffer piece) {
         broken = false;
-        current = closed ? NOTHING : piece;
+        current = closed ? NOTHING : withinBudget(piece);
         long number = pieces;
         loop.schedule(FileRangeReader.LONGEST_HOLD, () -> giveBack(number));
+    }
+
+    /** Returns as much of the piece as this stream may hold. The rest is fetched again. */
+    @GuardedBy("this")
+    private ByteBuffer withinBudget(ByteBuffer piece) {
+        if (reader.holdsPermit()) {
+            return piece;
+        }
+        reservedBytes = calls.budget().pieces().reserve();
+        if (piece.remaining() <= reservedBytes) {
+            return piece;
+        }
+        reader.goTo(nextOffset + reservedBytes);
+        return ByteBuffer.allocate(reservedBytes)
+                .put(piece.slice(piece.position(), reservedBytes))
+                .flip();
+    }
+
+    @GuardedBy("this")
+    private void dropPiece() {
+        current = NOTHING;
+        calls.budget().pieces().release(reservedBytes);
+        reservedBytes = 0;
     }
 
     /** Does nothing if the caller has gone on to another piece. */
     private synchronized void giveBack(long number) {
         if (pieces == number && !closed) {
-            current = NOTHING;
+            dropPiece();
             reader.giveBack(nextOffset);
         }
     }
@@ -141,7 +171,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
         if (skipped <= current.remaining()) {
             current.position(current.position() + (int) skipped);
         } else {
-            current = NOTHING;
+            dropPiece();
             pieces++;
             reader.goTo(nextOffset);
         }
@@ -151,13 +181,18 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     /** Copies as much at a time as a slow target may hold. */
     @Override
     public long transferTo(OutputStream target) throws IOException {
-        byte[] piece = new byte[FileRangeReader.SMALL_BYTES];
-        long copied = 0;
-        for (int bytes = read(piece); bytes >= 0; bytes = read(piece)) {
-            target.write(piece, 0, bytes);
-            copied += bytes;
+        int allowedBytes = calls.budget().copies().reserve();
+        try {
+            byte[] piece = new byte[allowedBytes];
+            long copied = 0;
+            for (int bytes = read(piece); bytes >= 0; bytes = read(piece)) {
+                target.write(piece, 0, bytes);
+                copied += bytes;
+            }
+            return copied;
+        } finally {
+            calls.budget().copies().release(allowedBytes);
         }
-        return copied;
     }
 
     @Override
@@ -168,7 +203,7 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
     @Override
     public synchronized void close() {
         closed = true;
-        current = NOTHING;
+        dropPiece();
         reader.close();
     }
 }

@@ -7,6 +7,7 @@ import io.keplerfs.PartInfo;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
@@ -43,7 +44,10 @@ public record EmbeddedFileSnapshot(
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
         check(offset, length);
-        return calls.ordinary().read(() -> read(offset, length));
+        Demand demand = manifest.content() instanceof Manifest.Inline
+                ? Demand.EXEMPT
+                : Demand.of(Demand.Kind.CONTENT, options.timeout());
+        return calls.ordinary().read(demand, () -> read(offset, length));
     }
 
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
@@ -56,7 +60,10 @@ public record EmbeddedFileSnapshot(
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return calls.ordinary().read(() -> partLists.of(manifest, pin(), info.modifiedAt(), options.timeout()));
+        return calls.ordinary()
+                .read(
+                        Demand.of(Demand.Kind.CONTENT, options.timeout()),
+                        () -> partLists.of(manifest, pin(), info.modifiedAt(), options.timeout()));
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */

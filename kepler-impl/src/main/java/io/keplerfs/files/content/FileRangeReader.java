@@ -2,6 +2,7 @@ package io.keplerfs.files.content;
 
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.files.context.AsyncSemaphore;
@@ -70,7 +71,14 @@ public final class FileRangeReader {
 
     /** Reads the whole range into memory, and closes the reader. */
     public CompletableFuture<byte[]> readAll() {
-        byte[] target = new byte[Math.toIntExact(end - fetchOffset)];
+        byte[] target;
+        try {
+            target = new byte[Math.toIntExact(end - fetchOffset)];
+        } catch (OutOfMemoryError tooLarge) {
+            // The caller has chosen the size, and nothing is half done. As a cause, the error would fail the node.
+            return CompletableFuture.failedFuture(new UnavailableException("the heap has no room for an array of "
+                    + (end - fetchOffset) + " bytes. Read the file as a stream"));
+        }
         return readRest(ByteBuffer.wrap(target)).thenApply(read -> target).whenComplete((bytes, failure) -> close());
     }
 
@@ -78,6 +86,15 @@ public final class FileRangeReader {
         return isAtEnd()
                 ? CompletableFuture.completedFuture(target)
                 : next().thenCompose(piece -> readRest(target.put(piece)));
+    }
+
+    Duration timeout() {
+        return options.timeout();
+    }
+
+    /** Whether the last piece counts against the read permits. A small one does not. */
+    boolean holdsPermit() {
+        return held != null;
     }
 
     /** Whether every piece was delivered. */

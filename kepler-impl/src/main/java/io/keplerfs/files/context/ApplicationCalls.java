@@ -5,9 +5,12 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.NodeFailure;
+import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>To close a node, call {@link #drain}, take the node off the network so that the other calls fail by themselves, call
  * {@link #end}, stop the loop and the store, and call {@link #cutOff}.
  *
- * <p>A write that is cut off fails with {@link IndeterminateException} if it may have been sent.
+ * <p>Calls are also cut off when the node has failed, or when its loop stands still for longer than their timeout.
+ * A write that is cut off fails with {@link IndeterminateException} if it may have been sent.
  */
 public final class ApplicationCalls {
     private static final Logger log = LoggerFactory.getLogger(ApplicationCalls.class);
@@ -40,25 +44,45 @@ public final class ApplicationCalls {
 
     private final String node;
     private final CallWatcher watcher;
+    private final NodeFailure latch;
+    private final CallBudget budget;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition callEnded = lock.newCondition();
-    /** The action that cuts each async call off. Accessed under the lock. */
-    private final Set<Runnable> async = new HashSet<>();
+    /** Accessed under the lock. */
+    private final Set<Async> async = new HashSet<>();
     /** Accessed under the lock. */
     private final Set<Blocking> blocking = new HashSet<>();
     /** Changed under the lock. */
     private volatile State state = State.OPEN;
 
+    private volatile boolean closedByHost;
+    private volatile Duration stall = Duration.ZERO;
+
     private volatile Supplier<Optional<String>> refusal = Optional::empty;
 
     /** @param label name of the node, for messages */
     public ApplicationCalls(String label) {
-        this(label, CallWatcher.NONE);
+        this(label, CallWatcher.NONE, new NodeFailure(), CallBudget.ofHeap(256L << 20));
     }
 
-    public ApplicationCalls(String label, CallWatcher watcher) {
+    public ApplicationCalls(String label, CallWatcher watcher, NodeFailure latch, CallBudget budget) {
         this.node = "node " + label;
         this.watcher = watcher;
+        this.latch = latch;
+        this.budget = budget;
+    }
+
+    public CallBudget budget() {
+        return budget;
+    }
+
+    public boolean hasFailed() {
+        return latch.cause() != null;
+    }
+
+    /** For how long the loop has stood still. Zero while it runs. */
+    public Duration stall() {
+        return stall;
     }
 
     /** Refuses new calls while there is a reason, except those that an operator needs to see and mend it. */
@@ -67,13 +91,13 @@ public final class ApplicationCalls {
     }
 
     Optional<UnavailableException> refusal() {
-        return refusal.get().map(UnavailableException::new);
+        return hasFailed() ? Optional.of(closed()) : refusal.get().map(UnavailableException::new);
     }
 
     /** Starts a call, and tells the watcher of its end before any callback of the application can delay that. */
     public <T> CompletableFuture<T> watched(String name, String bucket, String key, AsyncCalls.Call<T> call)
             throws InvalidRequestException {
-        var end = watcher.begin(name, bucket, key);
+        var end = name.isEmpty() ? null : watcher.begin(name, bucket, key);
         if (end == null) {
             return call.start();
         }
@@ -90,15 +114,27 @@ public final class ApplicationCalls {
         T run() throws IOException;
     }
 
+    private static final class Async {
+        private final Duration timeout;
+        private final Runnable cutOff;
+
+        Async(Duration timeout, Runnable cutOff) {
+            this.timeout = timeout;
+            this.cutOff = cutOff;
+        }
+    }
+
     /** One blocking call. Its fields are accessed under the lock. */
     private static final class Blocking {
         private final Thread thread = Thread.currentThread();
         /** How many running calls end only after this one: itself, and the async put that it reads a stream for. */
         private final int calls;
 
-        private boolean interrupted;
+        private final Duration timeout;
+        private volatile boolean interrupted;
 
-        Blocking(int calls) {
+        Blocking(int calls, Duration timeout) {
+            this.timeout = timeout;
             this.calls = calls;
         }
 
@@ -119,27 +155,54 @@ public final class ApplicationCalls {
     /**
      * The outcome of a write that is cut off.
      *
-     * @param version completes with the id of the write before anything is sent
+     * @param version completes with the id of the write before anything is sent. A cut before that fails it, so nothing is sent later
      */
     public Supplier<KeplerException> writing(CompletableFuture<VersionId> version) {
         return () -> {
-            if (!version.isDone() || version.isCompletedExceptionally()) {
+            if (version.completeExceptionally(closed()) || version.isCompletedExceptionally()) {
                 return closed();
             }
             VersionId id = version.join();
             return new IndeterminateException(
-                    node + " was closed before the write had ended. It may still appear. Repeating version " + id
-                            + " is safe",
-                    id);
+                    (isClosing() ? node + " was closed before the write had ended. It" : whyCutOff() + ". The write")
+                            + " may still appear. Repeating version " + id + " is safe",
+                    id,
+                    latch.cause());
         };
     }
 
     UnavailableException closed() {
-        return UnavailableException.closed(node + " is closed", null);
+        return isClosing() || closedByHost
+                ? UnavailableException.closed(whyCutOff(), latch.cause())
+                : new UnavailableException(whyCutOff(), latch.cause());
+    }
+
+    private boolean isClosing() {
+        return state != State.OPEN && !hasFailed();
+    }
+
+    /** Why calls are cut off, for messages. */
+    public String whyCutOff() {
+        if (hasFailed()) {
+            return node + " has failed, and must be restarted: " + latch.cause();
+        }
+        return isClosing()
+                ? node + " is closed"
+                : "the loop of " + node + " stands still. A thread dump shows what blocks it";
+    }
+
+    /** Asks the node about itself. Completes with the fallback if the node has failed, is closed or stands still. */
+    public <T> CompletableFuture<T> probe(Supplier<CompletableFuture<T>> question, Supplier<T> fallback) {
+        return !stall.isZero()
+                ? CompletableFuture.completedFuture(fallback.get())
+                : track(new CompletableFuture<T>(), Runnable::run, Duration.ZERO, reading(), question)
+                        .exceptionallyCompose(failure -> hasFailed() || isClosing() || !stall.isZero()
+                                ? CompletableFuture.completedFuture(fallback.get())
+                                : CompletableFuture.failedFuture(failure));
     }
 
     boolean hasEnded() {
-        return state == State.ENDED;
+        return state == State.ENDED || hasFailed();
     }
 
     /**
@@ -151,49 +214,59 @@ public final class ApplicationCalls {
     <T> CompletableFuture<T> track(
             CompletableFuture<T> result,
             Executor callbacks,
+            Duration timeout,
             Supplier<KeplerException> ifCutOff,
             Supplier<CompletableFuture<T>> call) {
-        Runnable cutOff = () -> callbacks.execute(() -> result.completeExceptionally(ifCutOff.get()));
-        if (!begin(async, cutOff, State.OPEN)) {
+        Async open = new Async(timeout, () -> {
+            KeplerException outcome = ifCutOff.get();
+            callbacks.execute(() -> result.completeExceptionally(outcome));
+        });
+        if (!begin(async, open, State.OPEN)) {
             return CompletableFuture.failedFuture(closed());
         }
         try {
             call.get().whenComplete((value, failure) -> {
-                end(async, cutOff);
-                if (failure == null) {
-                    callbacks.execute(() -> result.complete(value));
-                } else {
-                    Throwable outcome = outcome(failure, ifCutOff);
-                    callbacks.execute(() -> result.completeExceptionally(outcome));
+                try {
+                    end(async, open);
+                    if (failure == null) {
+                        callbacks.execute(() -> result.complete(value));
+                    } else {
+                        Throwable outcome = OutOfMemory.reveal(outcome(failure, ifCutOff));
+                        callbacks.execute(() -> result.completeExceptionally(outcome));
+                    }
+                } catch (OutOfMemoryError untold) {
+                    // This stage would swallow the error, and the caller would wait for ever.
+                    latch.set(untold);
+                    result.completeExceptionally(untold);
                 }
             });
         } catch (RejectedExecutionException closing) {
-            end(async, cutOff);
+            end(async, open);
             result.completeExceptionally(outcome(closing, ifCutOff));
         } catch (RuntimeException | Error bug) {
-            end(async, cutOff);
+            end(async, open);
             throw bug;
         }
         return result;
     }
 
     /** Runs a blocking call. */
-    public <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
+    public <T> T run(Duration timeout, Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
         Optional<UnavailableException> refused = refusal();
         if (refused.isPresent()) {
             throw refused.get();
         }
-        return run(ifCutOff, work, State.OPEN, new Blocking(1));
+        return run(ifCutOff, work, State.OPEN, new Blocking(1, timeout));
     }
 
     /** Runs a part of something that began earlier, such as the next read of a stream. Allowed until the node has ended. */
-    public <T> T carryOn(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
-        return run(ifCutOff, work, State.DRAINING, new Blocking(1));
+    public <T> T carryOn(Duration timeout, Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
+        return run(ifCutOff, work, State.DRAINING, new Blocking(1, timeout));
     }
 
     /** Runs a part of an async call. Allowed until the node has ended. */
     <T> T carryOnAsync(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
-        return run(ifCutOff, work, State.DRAINING, new Blocking(2));
+        return run(ifCutOff, work, State.DRAINING, new Blocking(2, ChronoUnit.FOREVER.getDuration()));
     }
 
     private <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work, State latest, Blocking call)
@@ -204,7 +277,7 @@ public final class ApplicationCalls {
         try {
             return work.run();
         } catch (IOException | RuntimeException failure) {
-            Throwable outcome = outcome(failure, ifCutOff);
+            Throwable outcome = call.interrupted && !hasEnded() ? ifCutOff.get() : outcome(failure, ifCutOff);
             if (outcome instanceof IOException ended) {
                 throw ended;
             }
@@ -222,7 +295,7 @@ public final class ApplicationCalls {
     private <C> boolean begin(Set<C> calls, C call, State latest) {
         lock.lock();
         try {
-            return state.compareTo(latest) <= 0 && calls.add(call);
+            return state.compareTo(latest) <= 0 && !hasFailed() && calls.add(call);
         } finally {
             lock.unlock();
         }
@@ -259,6 +332,7 @@ public final class ApplicationCalls {
 
     /** Refuses new calls, and waits for the running ones for at most this time. */
     public void drain(Duration longest) {
+        closedByHost = true;
         become(State.DRAINING, longest);
     }
 
@@ -273,7 +347,7 @@ public final class ApplicationCalls {
         try {
             state = next;
             long left = longest.toNanos();
-            while (left > 0 && async.size() + blocking.size() > callsOfThisThread()) {
+            while (left > 0 && !hasFailed() && async.size() + blocking.size() > callsOfThisThread()) {
                 left = callEnded.awaitNanos(left);
             }
         } catch (InterruptedException interrupted) {
@@ -291,24 +365,41 @@ public final class ApplicationCalls {
                 .sum();
     }
 
-    /**
-     * Ends every call that still runs: futures fail, blocked threads are interrupted. Call it only after the loop and the store
-     * have ended. Otherwise an upload that is interrupted in its commit would release the chunks of a file that may still
-     * appear.
-     */
+    /** Ends every call that still runs: futures fail, blocked threads are interrupted. */
     public void cutOff() {
-        List<Runnable> futures;
+        become(State.ENDED, Duration.ZERO);
+        cutOffWithin(ChronoUnit.FOREVER.getDuration());
+    }
+
+    /** Notes for how long the loop has stood still, and ends the calls whose timeout is no longer than that. */
+    public void loopStalled(Duration time) {
+        stall = time;
+        if (!time.isZero()) {
+            cutOffWithin(time);
+        }
+    }
+
+    private void cutOffWithin(Duration timeout) {
+        List<Async> futures;
+        List<Blocking> threads;
         lock.lock();
         try {
-            state = State.ENDED;
-            if (async.size() + blocking.size() > 0) {
-                log.warn("{} is closed, and {} running calls are cut off", node, async.size() + blocking.size());
-            }
-            blocking.forEach(Blocking::cutOff);
-            futures = List.copyOf(async);
+            futures = async.stream()
+                    .filter(call -> call.timeout.compareTo(timeout) <= 0)
+                    .toList();
+            threads = blocking.stream()
+                    .filter(call -> call.timeout.compareTo(timeout) <= 0)
+                    .toList();
+            threads.forEach(Blocking::cutOff);
         } finally {
             lock.unlock();
         }
-        futures.forEach(Runnable::run);
+        for (Async call : futures) {
+            call.cutOff.run();
+            end(async, call);
+        }
+        if (futures.size() + threads.size() > 0) {
+            log.warn("{}, and {} running calls are cut off", whyCutOff(), futures.size() + threads.size());
+        }
     }
 }

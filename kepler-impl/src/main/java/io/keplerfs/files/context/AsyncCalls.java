@@ -1,10 +1,13 @@
 package io.keplerfs.files.context;
 
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -18,23 +21,28 @@ import java.util.function.Supplier;
  * @param patience of the client that a gateway makes these calls for
  */
 public record AsyncCalls(
-        ApplicationCalls running, Registers registers, Executor callbacks, Executor completion, Patience patience) {
-    public AsyncCalls(ApplicationCalls running, Registers registers, Executor callbacks) {
-        this(running, registers, callbacks, callbacks, Patience.ENDLESS);
+        ApplicationCalls running,
+        Loop loop,
+        Registers registers,
+        Executor callbacks,
+        Executor completion,
+        Patience patience) {
+    public AsyncCalls(ApplicationCalls running, Loop loop, Registers registers, Executor callbacks) {
+        this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS);
     }
 
     public AsyncCalls within(Patience ofClient) {
-        return new AsyncCalls(running, registers, callbacks, completion, ofClient);
+        return new AsyncCalls(running, loop, registers, callbacks, completion, ofClient);
     }
 
     /** Completes futures on the thread that ends the call, often the loop. For a caller that only waits for one call. */
     public AsyncCalls direct() {
-        return new AsyncCalls(running, registers, callbacks, Runnable::run, patience);
+        return new AsyncCalls(running, loop, registers, callbacks, Runnable::run, patience);
     }
 
     /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
     public AsyncCalls ordinary() {
-        return new AsyncCalls(running, registers, callbacks, callbacks, patience);
+        return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience);
     }
 
     /** Starts a call, or refuses its arguments. */
@@ -48,45 +56,73 @@ public record AsyncCalls(
     }
 
     public <T> CompletableFuture<T> read(Call<T> call) {
-        return unlessRefused(() -> readAsOperator(call));
+        return read(Demand.OTHER, call);
     }
 
-    /** Reads even while this node {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
+    public <T> CompletableFuture<T> read(Demand demand, Call<T> call) {
+        return unlessRefused(() -> trackRead(demand, call));
+    }
+
+    /** Reads even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
     public <T> CompletableFuture<T> readAsOperator(Call<T> call) {
-        return running.track(new CompletableFuture<>(), completion, running.reading(), () -> start(call));
+        return trackRead(Demand.EXEMPT, call);
+    }
+
+    private <T> CompletableFuture<T> trackRead(Demand demand, Call<T> call) {
+        return running.track(
+                new CompletableFuture<>(), completion, demand.timeout(), running.reading(), () -> inTurn(demand, call));
     }
 
     public <T> CompletableFuture<T> write(Write<T> write) {
-        return write(Optional.empty(), write);
+        return write(Demand.OTHER, write);
+    }
+
+    public <T> CompletableFuture<T> write(Demand demand, Write<T> write) {
+        return write(demand, Optional.empty(), write);
     }
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
-    public <T> CompletableFuture<T> write(Optional<VersionId> chosen, Write<T> write) {
-        return unlessRefused(() -> track(chosen, write));
+    public <T> CompletableFuture<T> write(Demand demand, Optional<VersionId> chosen, Write<T> write) {
+        return unlessRefused(() -> trackWrite(demand, chosen, write));
     }
 
-    /** Writes even while this node {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
+    /** Writes even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
     public <T> CompletableFuture<T> writeAsOperator(Write<T> write) {
-        return track(Optional.empty(), write);
+        return trackWrite(Demand.EXEMPT, Optional.empty(), write);
     }
 
-    private <T> CompletableFuture<T> track(Optional<VersionId> chosen, Write<T> write) {
-        CompletableFuture<VersionId> version = registers.chosenOrNewVersion(chosen);
+    /** The id is made after the wait for a turn, because a write with an old id needs a second round. */
+    private <T> CompletableFuture<T> trackWrite(Demand demand, Optional<VersionId> chosen, Write<T> write) {
+        CompletableFuture<VersionId> version = new CompletableFuture<>();
+        demand.retried().ifPresent(version::complete);
         CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
-        return running.track(
-                new Waiting.Write<>(version, () -> givenUp.complete(true)),
-                completion,
-                running.writing(version),
-                () -> version.thenCompose(id -> start(() -> write.start(id, patience.until(givenUp)))));
+        Call<T> call = () -> registers.chosenOrNewVersion(chosen).thenCompose(made -> {
+            version.complete(made);
+            return version.thenCompose(id -> start(() -> write.start(id, patience.until(givenUp))));
+        });
+        return track(version, () -> givenUp.complete(true), demand.timeout(), () -> inTurn(demand, call));
     }
 
-    /** Starts a put that gets its id later, when its commit begins. */
-    public <T> CompletableFuture<T> upload(UploadSource source, Call<T> put) {
-        return unlessRefused(() -> running.track(
-                new Waiting.Write<>(source.commit(), source::giveUp),
-                completion,
-                running.writing(source.commit()),
-                () -> start(put)));
+    /** Starts a put that gets its id later, when its commit begins. It takes its turns through the source. */
+    public <T> CompletableFuture<T> upload(UploadSource source, Duration timeout, Call<T> put) {
+        return unlessRefused(() -> track(source.commit(), source::giveUp, timeout, () -> start(put)));
+    }
+
+    private <T> CompletableFuture<T> track(
+            CompletableFuture<VersionId> version,
+            Runnable giveUp,
+            Duration timeout,
+            Supplier<CompletableFuture<T>> write) {
+        Supplier<KeplerException> ifCutOff = () -> {
+            giveUp.run();
+            return running.writing(version).get();
+        };
+        return running.track(new Waiting.Write<>(version, giveUp), completion, timeout, ifCutOff, write);
+    }
+
+    private <T> CompletableFuture<T> inTurn(Demand demand, Call<T> call) {
+        Call<T> queued = () -> running.budget().calls().inTurn(loop, demand, () -> start(call));
+        return start(() -> running.watched(demand.name(), demand.bucket(), demand.key(), queued));
     }
 
     private <T> CompletableFuture<T> unlessRefused(Supplier<CompletableFuture<T>> call) {

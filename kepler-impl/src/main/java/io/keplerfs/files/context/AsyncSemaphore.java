@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ public final class AsyncSemaphore {
 
     /** Held for a few instructions, never while a future completes. */
     @GuardedBy("this")
-    private final Deque<CompletableFuture<@Nullable Void>> waiting = new ArrayDeque<>();
+    private final Set<CompletableFuture<@Nullable Void>> waiting = new LinkedHashSet<>();
 
     @GuardedBy("this")
     private int available;
@@ -54,7 +54,7 @@ public final class AsyncSemaphore {
         acquired.completeExceptionally(
                 new UnavailableException(overload + ". Waited for " + timeout.toMillis() + " ms"));
         synchronized (this) {
-            waiting.removeIf(CompletableFuture::isDone);
+            waiting.remove(acquired);
         }
     }
 
@@ -66,11 +66,12 @@ public final class AsyncSemaphore {
         while (true) {
             CompletableFuture<@Nullable Void> next;
             synchronized (this) {
-                next = waiting.poll();
-                if (next == null) {
+                if (waiting.isEmpty()) {
                     available++;
                     return;
                 }
+                next = waiting.iterator().next();
+                waiting.remove(next);
             }
             if (next.complete(null)) {
                 return;

@@ -5,9 +5,12 @@ import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ProgressListener;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
@@ -33,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A read fails with what the stream throws, or as unavailable after the node was closed or the caller was interrupted.
  */
 public final class UploadSource {
-    private static final int TRANSFER_BYTES = 64 * 1024;
 
     private final String file;
     private final InputStream in;
@@ -54,6 +56,11 @@ public final class UploadSource {
      * other puts use.
      */
     private byte @Nullable [] transfer;
+
+    /** The size that the budget allows for {@link #transfer} during the running read. */
+    private int transferBytes;
+
+    private volatile boolean waitsForStream;
 
     /** What {@link #first} has read and {@link #fill} has not yet taken. */
     private ByteBuffer ahead = ByteBuffer.allocate(0);
@@ -93,6 +100,19 @@ public final class UploadSource {
             // The read sees that the node is closed, and fails its own future.
             read.run();
         }
+    }
+
+    /** Starts the put when its stream may be read. The gateway has counted a pushed stream against its own budget. */
+    public <T> CompletableFuture<T> readInTurn(Loop loop, PutOptions options, Supplier<CompletableFuture<T>> put) {
+        Demand demand = isPushed()
+                ? Demand.EXEMPT
+                : Demand.of(Demand.Kind.WRITE, options).named("", "", file);
+        return calls.budget().streams().inTurn(loop, demand, () -> waitsForStream, put);
+    }
+
+    /** Starts the commit of a file that was read to its end, in turn with the other calls of the node. */
+    public <T> CompletableFuture<T> commitInTurn(Loop loop, Demand demand, Supplier<CompletableFuture<T>> put) {
+        return calls.budget().calls().inTurn(loop, demand, put);
     }
 
     /** Whether the stream needs no thread while it waits. There can be thousands of these. */
@@ -198,13 +218,14 @@ public final class UploadSource {
                     reader.execute(this);
                 }
             } catch (Throwable failure) {
-                result.completeExceptionally(failure);
+                result.completeExceptionally(OutOfMemory.hide(failure));
             }
         }
 
         /** Returns false if it has to wait for bytes. A stream that outlives the node fails, so that its upload ends too. */
         private boolean readOn() throws IOException {
             boolean complete;
+            transferBytes = pushed == null ? calls.budget().copies().reserve() : 0;
             try {
                 complete = copy();
             } catch (IOException broken) {
@@ -214,6 +235,10 @@ public final class UploadSource {
                 UnavailableException closed = calls.closed();
                 closed.addSuppressed(broken);
                 throw closed;
+            } finally {
+                waitsForStream = false;
+                transfer = null;
+                calls.budget().copies().release(transferBytes);
             }
             if (calls.hasEnded()) {
                 throw calls.closed();
@@ -261,7 +286,7 @@ public final class UploadSource {
 
     /** The next bytes of the stream, or null at its end. */
     private @Nullable ByteBuffer next(int most) throws IOException {
-        ByteBuffer bytes = pushed != null ? pushed.poll(most) : read(Math.min(most, TRANSFER_BYTES));
+        ByteBuffer bytes = pushed != null ? pushed.poll(most) : read(Math.min(most, transferBytes));
         if (bytes != null) {
             count(bytes);
         }
@@ -278,7 +303,9 @@ public final class UploadSource {
     private @Nullable ByteBuffer read(int asked) throws IOException {
         byte[] buffer = transfer != null && transfer.length >= asked ? transfer : new byte[asked];
         transfer = buffer;
+        waitsForStream = mayBlock();
         int bytes = in.read(buffer, 0, asked);
+        waitsForStream = false;
         if (bytes > asked) {
             throw new IOException(
                     "the stream of " + file + " returned " + bytes + " bytes, but was asked for " + asked);
@@ -328,7 +355,10 @@ public final class UploadSource {
         }
         Throwable failure =
                 CompletionFailures.unwrap(put.handle((done, thrown) -> thrown).join());
+        failure = failure == null ? null : OutOfMemory.reveal(failure);
         if (failure instanceof IOException thrown && !(failure instanceof KeplerException)) {
+            throw thrown;
+        } else if (failure instanceof RuntimeException thrown) {
             throw thrown;
         } else if (failure instanceof Error thrown) {
             throw thrown;

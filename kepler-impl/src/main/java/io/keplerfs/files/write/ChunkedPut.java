@@ -13,6 +13,7 @@ import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
@@ -137,8 +138,8 @@ public record ChunkedPut(
                     .orElse(options);
             NameRules.checkNotes(noted.notes());
             return completedFuture(noted);
-        } catch (InvalidRequestException | RuntimeException refused) {
-            return failedFuture(refused);
+        } catch (InvalidRequestException | RuntimeException | OutOfMemoryError refused) {
+            return failedFuture(OutOfMemory.hide(refused));
         }
     }
 

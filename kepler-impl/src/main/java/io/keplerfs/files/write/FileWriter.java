@@ -10,6 +10,7 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.commit.NewVersion;
 import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
@@ -20,9 +21,10 @@ import io.keplerfs.files.write.ChunkedPut.CommitGate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Puts and deletes files. Thread-safe. */
 public record FileWriter(
@@ -39,34 +41,39 @@ public record FileWriter(
             String bucket, String key, UploadSource source, PutOptions asked, Patience patience) {
         PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         long begunNanos = loop.nanoTime();
-        Supplier<CompletableFuture<?>> sameBucket =
-                () -> committer.requireBucketFromBefore(begunNanos, bucket, options);
-        CommitGate gate = (version, manifest) ->
-                sameBucket.get().thenCompose(same -> CommitGate.of(source).pass(version, manifest));
-        return inline.read(
-                bucket,
-                source,
-                options,
-                whole -> whole.isEmpty()
-                        ? chunkedPut.run(
-                                bucket,
-                                key,
-                                options,
-                                (register, upload) -> chunkedPut.store(register, upload, source),
-                                gate,
-                                patience)
-                        : ChunkedPut.withLastNotes(options)
-                                .thenCompose(noted -> sameBucket
-                                        .get()
-                                        .thenCompose(same -> registers.chosenOrNewVersion(options.version()))
-                                        .thenCompose(source::beginCommit)
-                                        .thenCompose(version -> putInline(
-                                                bucket,
-                                                key,
-                                                new Manifest.Inline(whole.get()),
-                                                noted,
-                                                version,
-                                                patience))));
+        CommitGate gate = (version, manifest) -> committer
+                .requireBucketFromBefore(begunNanos, bucket, options)
+                .thenCompose(same -> CommitGate.of(source).pass(version, manifest));
+        Function<Optional<byte[]>, CompletableFuture<FileInfo>> store = whole -> whole.isEmpty()
+                ? chunkedPut.run(
+                        bucket,
+                        key,
+                        options,
+                        (register, upload) -> chunkedPut.store(register, upload, source),
+                        gate,
+                        patience)
+                : ChunkedPut.withLastNotes(options)
+                        .thenCompose(noted -> putWhole(bucket, key, whole.get(), begunNanos, source, noted, patience));
+        return source.readInTurn(loop, options, () -> inline.read(bucket, source, options, store));
+    }
+
+    /** Puts content that fits into its manifest. It is copied only in its turn, but before an interrupted caller could change what is written. */
+    public CompletableFuture<FileInfo> putWhole(
+            String bucket,
+            String key,
+            byte[] content,
+            long begunNanos,
+            UploadSource source,
+            PutOptions options,
+            Patience patience) {
+        return source.commitInTurn(loop, Demand.put(bucket, key, content.length, options), () -> {
+            Manifest.Inline copy = new Manifest.Inline(content.clone());
+            return committer
+                    .requireBucketFromBefore(begunNanos, bucket, options)
+                    .thenCompose(same -> registers.chosenOrNewVersion(options.version()))
+                    .thenCompose(source::beginCommit)
+                    .thenCompose(version -> putInline(bucket, key, copy, options, version, patience));
+        });
     }
 
     /** Puts a small file, which is stored within its manifest. */

@@ -2,6 +2,7 @@ package io.keplerfs.node.host;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.base.async.NodeFailure;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -13,6 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Creates the daemon threads of a node with names such as {@code kepler-<label>-<role>-<number>}. */
 public final class NodeThreads {
     private final String label;
+    private final NodeFailure failure = new NodeFailure();
 
     public NodeThreads(String label) {
         this.label = label;
@@ -35,7 +37,22 @@ public final class NodeThreads {
         }
     }
 
+    public NodeFailure failure() {
+        return failure;
+    }
+
+    /** Makes threads whose errors fail the node. */
     public ThreadFactory of(String role) {
+        ThreadFactory named = forApplication(role);
+        return task -> {
+            Thread thread = named.newThread(task);
+            thread.setUncaughtExceptionHandler(failure);
+            return thread;
+        };
+    }
+
+    /** Makes threads for callbacks and listeners, whose errors are those of the application. */
+    public ThreadFactory forApplication(String role) {
         AtomicInteger number = new AtomicInteger();
         return task -> {
             Thread thread = new Thread(task, "kepler-" + label + "-" + role + "-" + number.incrementAndGet());

@@ -2,6 +2,7 @@ package io.keplerfs.node.host;
 
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.base.async.OutOfMemory;
 import java.time.Duration;
 import java.util.Queue;
@@ -30,8 +31,10 @@ public final class ThreadLoop implements Loop, AutoCloseable {
 
     private final ClusterTime time;
     private final RandomGenerator random;
+    private final NodeFailure failure;
 
-    public ThreadLoop(ThreadFactory threads, ClusterTime time, RandomGenerator random) {
+    public ThreadLoop(ThreadFactory threads, ClusterTime time, RandomGenerator random, NodeFailure failure) {
+        this.failure = failure;
         this.thread = new ScheduledThreadPoolExecutor(1, threads);
         this.thread.setRemoveOnCancelPolicy(true);
         this.thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -56,6 +59,10 @@ public final class ThreadLoop implements Loop, AutoCloseable {
             return true;
         } catch (RejectedExecutionException closed) {
             return false;
+        } catch (Error unwoken) {
+            // Nobody else will wake the thread, and the caller may be a thread of the application.
+            failure.set(unwoken);
+            throw unwoken;
         }
     }
 
@@ -81,12 +88,16 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     }
 
     /** Runs a task and logs its failure, so that the loop goes on. */
-    private static void run(Runnable task) {
+    private void run(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error bug) {
-            OutOfMemory.reportIfCauseOf(bug);
-            log.error("a task on the loop of the node failed, please report this", bug);
+            try {
+                OutOfMemory.reportIfCauseOf(bug);
+                log.error("a task on the loop of the node failed, please report this", bug);
+            } catch (Error unreported) {
+                failure.set(unreported);
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -28,6 +29,7 @@ class ApplicationCallsTest {
         return calls.track(
                 new CompletableFuture<>(),
                 Runnable::run,
+                Duration.ofSeconds(30),
                 ifCutOff,
                 () -> failedFuture(new RejectedExecutionException()));
     }

@@ -3,6 +3,7 @@ package io.keplerfs.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.base.async.ClusterTime;
+import io.keplerfs.base.async.NodeFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ThreadLoopTest {
-    private final ThreadLoop loop = new ThreadLoop(Thread::new, new ClusterTime(System::nanoTime, 0), new Random(1));
+    private final ThreadLoop loop =
+            new ThreadLoop(Thread::new, new ClusterTime(System::nanoTime, 0), new Random(1), new NodeFailure());
 
     @AfterEach
     void close() {

@@ -1,0 +1,268 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Registers;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a bounded number of calls run, and queues the others before they have cost anything. Without it, the rounds of a burst expire
+ * in the queues of loop and disk, and are repeated. See docs/internals/decisions.md#overload-waits-at-the-entrance. Thread-safe.
+ *
+ * <p>A call first enters its {@linkplain Demand#lane lane}, then the line of its kind, and then runs. While nobody waits, a call starts
+ * on the thread of its caller, and the loop gets no task or timer.
+ */
+public final class AdmissionQueue {
+    /** Calls of one lane that run or wait in the line of their kind. So a hot key leaves turns to others. */
+    static final int LANE_WIDTH = 48;
+
+    /** A call that takes longer waits for something else than this node. It goes on, but another one gets its turn. */
+    static final Duration LONGEST_TURN = Duration.ofSeconds(5);
+
+    /** While calls end sooner than this, more may run. Distant owners need many calls on their way. */
+    private static final long QUICK_NANOS = Registers.ROUND_TIMEOUT.toNanos() / 8;
+
+    private static final Duration SWEEP_INTERVAL = Duration.ofMillis(50);
+
+    private static final Comparator<Turn> BY_ARRIVAL = Comparator.comparingLong(turn -> turn.number);
+
+    private final int leastRunning;
+    private final int mostRunning;
+    private final int mostWaiting;
+
+    // The monitor guards all that follows, with the fields of turns and lanes. No future completes under it.
+    private final Set<Turn> running = new LinkedHashSet<>();
+    private final Map<Object, Lane> lanes = new HashMap<>();
+
+    /** The first kind is served next. No line is empty. */
+    private final Map<Demand.Kind, NavigableSet<Turn>> lines = new LinkedHashMap<>();
+
+    private int limit;
+    private int waiting;
+    private long arrivals;
+    private long refused;
+    private boolean sweeps;
+
+    private static final class Lane {
+        final NavigableSet<Turn> outside = new TreeSet<>(BY_ARRIVAL);
+        int inside;
+    }
+
+    private static final class Turn {
+        final CompletableFuture<Boolean> granted = new CompletableFuture<>();
+        final Demand demand;
+        final @Nullable Object laneKey;
+        final BooleanSupplier isIdle;
+
+        @Nullable
+        Lane lane;
+
+        long number;
+
+        /** When the call began to wait, and then when it began to run. */
+        long sinceNanos;
+
+        Turn(Demand demand, BooleanSupplier isIdle, long nowNanos) {
+            this.demand = demand;
+            this.laneKey = demand.lane();
+            this.isIdle = isIdle;
+            this.sinceNanos = nowNanos;
+        }
+    }
+
+    private enum Arrival {
+        RUNS,
+        WAITS,
+        REFUSED
+    }
+
+    AdmissionQueue(int leastRunning, int mostRunning, int mostWaiting) {
+        this.leastRunning = leastRunning;
+        this.mostRunning = mostRunning;
+        this.mostWaiting = mostWaiting;
+        this.limit = leastRunning;
+    }
+
+    /** Starts the work now, or later on the loop, or fails without starting it. The turn is free before the future completes. */
+    <T> CompletableFuture<T> inTurn(Loop loop, Demand demand, Supplier<CompletableFuture<T>> work) {
+        return inTurn(loop, demand, () -> false, work);
+    }
+
+    /** @param isIdle whether the work waits for the application. It loses its turn then */
+    <T> CompletableFuture<T> inTurn(
+            Loop loop, Demand demand, BooleanSupplier isIdle, Supplier<CompletableFuture<T>> work) {
+        if (demand.kind() == Demand.Kind.EXEMPT) {
+            return work.get();
+        }
+        Turn turn = new Turn(demand, isIdle, loop.nanoTime());
+        return switch (arrive(loop, turn)) {
+            case RUNS -> run(loop, turn, work);
+            case WAITS -> runLater(loop, turn, work);
+            case REFUSED ->
+                CompletableFuture.failedFuture(
+                        demand.refusal("this node is overloaded: " + mostWaiting + " calls wait already"));
+        };
+    }
+
+    private <T> CompletableFuture<T> run(Loop loop, Turn turn, Supplier<CompletableFuture<T>> work) {
+        try {
+            return work.get().whenComplete((result, failure) -> end(loop, turn));
+        } catch (RuntimeException | Error bug) {
+            end(loop, turn);
+            throw bug;
+        }
+    }
+
+    private <T> CompletableFuture<T> runLater(Loop loop, Turn turn, Supplier<CompletableFuture<T>> work) {
+        Duration timeout = turn.demand.timeout();
+        Loop.Timer expiry = loop.schedule(timeout, () -> {
+            if (withdraw(loop, turn)) {
+                turn.granted.completeExceptionally(turn.demand.refusal(
+                        "this node is overloaded: the call got no turn within " + timeout.toMillis() + " ms"));
+            }
+        });
+        return turn.granted.thenCompose(granted -> {
+            expiry.cancel();
+            return run(loop, turn, work);
+        });
+    }
+
+    private synchronized Arrival arrive(Loop loop, Turn turn) {
+        Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
+        boolean fitsLane = lane == null || lane.inside < LANE_WIDTH;
+        boolean runs = fitsLane && running.size() < limit;
+        // A full queue still takes the few calls of a kind that has not filled it.
+        if (!runs && waiting >= mostWaiting && (!fitsLane || lineOf(turn).size() >= leastRunning)) {
+            refused++;
+            return Arrival.REFUSED;
+        }
+        turn.number = arrivals++;
+        if (turn.laneKey != null) {
+            turn.lane = lanes.computeIfAbsent(turn.laneKey, key -> new Lane());
+            if (fitsLane) {
+                turn.lane.inside++;
+            } else {
+                turn.lane.outside.add(turn);
+            }
+        }
+        if (runs) {
+            running.add(turn);
+            return Arrival.RUNS;
+        }
+        if (fitsLane) {
+            lineOf(turn).add(turn);
+        }
+        waiting++;
+        sweepLater(loop);
+        return Arrival.WAITS;
+    }
+
+    private NavigableSet<Turn> lineOf(Turn turn) {
+        return lines.computeIfAbsent(turn.demand.kind(), kind -> new TreeSet<>(BY_ARRIVAL));
+    }
+
+    /** Returns false if the call has got its turn meanwhile. */
+    private synchronized boolean withdraw(Loop loop, Turn turn) {
+        NavigableSet<Turn> line = lines.get(turn.demand.kind());
+        if (line != null && line.remove(turn)) {
+            if (line.isEmpty()) {
+                lines.remove(turn.demand.kind());
+            }
+            leaveLane(loop, turn);
+        } else if (turn.lane == null || !turn.lane.outside.remove(turn)) {
+            return false;
+        }
+        waiting--;
+        refused++;
+        return true;
+    }
+
+    private synchronized void end(Loop loop, Turn turn) {
+        if (running.remove(turn)) {
+            if (!lines.isEmpty()) {
+                boolean quick = loop.nanoTime() - turn.sinceNanos < QUICK_NANOS;
+                limit = quick ? Math.min(mostRunning, limit + 1) : Math.max(leastRunning, limit - 1);
+            }
+            leaveLane(loop, turn);
+            grantFreeTurns(loop);
+        }
+    }
+
+    private void leaveLane(Loop loop, Turn turn) {
+        Lane lane = turn.lane;
+        if (lane != null && !lane.outside.isEmpty()) {
+            Turn next = takeNext(lane.outside, loop.nanoTime());
+            lineOf(next).add(next);
+        } else if (lane != null && --lane.inside == 0) {
+            lanes.remove(turn.laneKey);
+        }
+    }
+
+    private void grantFreeTurns(Loop loop) {
+        while (running.size() < limit && !lines.isEmpty()) {
+            long nowNanos = loop.nanoTime();
+            NavigableSet<Turn> line = lines.values().iterator().next();
+            Turn next = takeNext(line, nowNanos);
+            lines.remove(next.demand.kind());
+            if (!line.isEmpty()) {
+                lines.put(next.demand.kind(), line);
+            }
+            waiting--;
+            next.sinceNanos = nowNanos;
+            running.add(next);
+            loop.execute(() -> next.granted.complete(true));
+        }
+    }
+
+    /**
+     * Takes the oldest call, unless that has used half of its time. Then it takes the newest, because under lasting overload every
+     * call would start just when its client gives up.
+     */
+    private static Turn takeNext(NavigableSet<Turn> line, long nowNanos) {
+        Turn oldest = line.first();
+        boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.timeout().toNanos() / 2;
+        Turn next = isLate ? line.last() : oldest;
+        line.remove(next);
+        return next;
+    }
+
+    private void sweepLater(Loop loop) {
+        if (waiting > 0 && !sweeps) {
+            loop.schedule(SWEEP_INTERVAL, () -> sweep(loop));
+            sweeps = true;
+        }
+    }
+
+    /** Takes the turns from calls that make no use of them. */
+    private synchronized void sweep(Loop loop) {
+        long nowNanos = loop.nanoTime();
+        for (Turn turn : List.copyOf(running)) {
+            Duration allowed = turn.isIdle.getAsBoolean() ? SWEEP_INTERVAL : LONGEST_TURN;
+            if (nowNanos - turn.sinceNanos >= allowed.toNanos()) {
+                end(loop, turn);
+            }
+        }
+        sweeps = false;
+        sweepLater(loop);
+    }
+
+    synchronized int waiting() {
+        return waiting;
+    }
+
+    synchronized long refused() {
+        return refused;
+    }
+}

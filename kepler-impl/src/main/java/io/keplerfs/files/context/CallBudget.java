@@ -1,0 +1,48 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.values.Measure;
+import java.util.List;
+
+/**
+ * Bounds the work and the memory that the calls of a node take together. Chunks have their own {@link NodeContext.Limits}.
+ *
+ * @param calls admits the calls
+ * @param streams admits puts before the first read of their stream, so that those that wait hold no bytes
+ * @param copies arrays that are passed to streams of the application
+ * @param pieces bytes that readers without a whole chunk have fetched and not yet used
+ */
+public record CallBudget(AdmissionQueue calls, AdmissionQueue streams, BufferBudget copies, BufferBudget pieces) {
+    /** Enough to fill the groups of the commit log, and few enough for a slow machine to end them within a round. */
+    static final int LEAST_RUNNING = 128;
+
+    static final int MOST_RUNNING = 512;
+
+    /** Each holds up to a medium file while it waits for its commit or a chunk buffer. */
+    static final int MOST_STREAMS = 256;
+
+    /** A call that waits takes about half of this. */
+    static final int HEAP_PER_WAITING_CALL = 2 << 10;
+
+    public static CallBudget ofHeap(long heapBytes) {
+        int mostWaiting = (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_PER_WAITING_CALL);
+        return new CallBudget(
+                new AdmissionQueue(LEAST_RUNNING, MOST_RUNNING, mostWaiting),
+                new AdmissionQueue(MOST_STREAMS, MOST_STREAMS, mostWaiting),
+                new BufferBudget(heapBytes / 32),
+                new BufferBudget(heapBytes / 8));
+    }
+
+    public List<Measure> measures() {
+        return List.of(
+                Measure.gauge(
+                        "kepler_admission_waiting",
+                        "calls that wait for their turn",
+                        "",
+                        calls.waiting() + streams.waiting()),
+                Measure.counter(
+                        "kepler_admission_refused_total",
+                        "calls that got no turn",
+                        "",
+                        calls.refused() + streams.refused()));
+    }
+}

@@ -1,0 +1,89 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a call to the {@link AdmissionQueue}.
+ *
+ * @param name for the {@link CallWatcher}. Empty if the call is not measured
+ * @param timeout how long the call may wait for its turn
+ * @param retried the id of a write that may have been sent before
+ */
+public record Demand(Kind kind, String name, String bucket, String key, Duration timeout, Optional<VersionId> retried) {
+    public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
+    public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
+    public static final Demand EXEMPT = of(Kind.EXEMPT, PutOptions.DEFAULT_TIMEOUT);
+
+    /** The kinds are served in rotation, so a flood of one does not hold up the others. */
+    public enum Kind {
+        GET,
+        HEAD,
+        WRITE,
+        /** A conditional put without content, which is how a lease is taken and renewed. */
+        LEASE,
+        LISTING,
+        CHANGES,
+        JOIN,
+        /** A read of chunks into an array. */
+        CONTENT,
+        OTHER,
+        /** Needs no turn: a status, a copy in memory, or a call that only makes other calls. */
+        EXEMPT
+    }
+
+    public static Demand of(Kind kind, Duration timeout) {
+        return new Demand(kind, "", "", "", timeout, Optional.empty());
+    }
+
+    public static Demand of(Kind kind, PutOptions options) {
+        return new Demand(
+                kind, "", "", "", options.timeout(), options.isRetry() ? options.version() : Optional.empty());
+    }
+
+    public static Demand put(String bucket, String key, int sizeBytes, PutOptions options) {
+        boolean isLease = sizeBytes == 0 && options.ifMatch().isPresent();
+        return of(isLease ? Kind.LEASE : Kind.WRITE, options).named("put", bucket, key);
+    }
+
+    public static Demand delete(String bucket, String key, DeleteOptions options) {
+        return new Demand(
+                Kind.WRITE,
+                "delete",
+                bucket,
+                key,
+                options.timeout(),
+                options.isRetry() ? options.version() : Optional.empty());
+    }
+
+    public Demand named(String call, String inBucket, String ofKey) {
+        return new Demand(kind, call, inBucket, ofKey, timeout, retried);
+    }
+
+    /** Is equal for calls that wait for each other further inside the node. Null if the call waits for no other. */
+    @Nullable
+    Object lane() {
+        return switch (kind) {
+            case WRITE, LEASE -> Arrays.asList(bucket, key);
+            case LISTING, CHANGES, JOIN, CONTENT -> kind;
+            case GET, HEAD, OTHER, EXEMPT -> null;
+        };
+    }
+
+    KeplerException refusal(String problem) {
+        return retried.isPresent()
+                ? new IndeterminateException(
+                        problem + ". An earlier attempt at version " + retried.get()
+                                + " may still appear. Repeating it is safe",
+                        retried.get())
+                : new UnavailableException(problem + ". Nothing was changed");
+    }
+}

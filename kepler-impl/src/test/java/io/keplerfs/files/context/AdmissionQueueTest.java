@@ -1,0 +1,153 @@
+package io.keplerfs.files.context;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class AdmissionQueueTest {
+    private static final Demand GET = Demand.of(Demand.Kind.GET, Duration.ofSeconds(2));
+
+    private final SimLoop time = new SimLoop(1);
+    private final SimProcess loop = new SimProcess(time, 0);
+    private final Map<String, CompletableFuture<Boolean>> started = new LinkedHashMap<>();
+    private AdmissionQueue queue = new AdmissionQueue(1, 1, 3);
+
+    private CompletableFuture<Boolean> call(String name, Demand demand) {
+        return queue.inTurn(loop, demand, () -> started.computeIfAbsent(name, first -> new CompletableFuture<>()));
+    }
+
+    private static Demand put(String key) {
+        return Demand.put("files", key, 1, PutOptions.defaults());
+    }
+
+    private void pass(long millis) {
+        time.runUntil(loop.elapsed(Duration.ofMillis(millis))::isDone, Duration.ofMinutes(1));
+    }
+
+    private void end(String name) {
+        started.get(name).complete(true);
+        pass(10);
+    }
+
+    @Test
+    void aCallThatGetsNoTurnNeverStartsAndLosesNoTurn() {
+        call("first", GET);
+        var late = call("late", GET);
+        pass(2100);
+        end("first");
+        call("next", GET);
+
+        assertThat(started).containsOnlyKeys("first", "next");
+        assertThatThrownBy(() -> late.getNow(true))
+                .hasCauseInstanceOf(UnavailableException.class)
+                .hasMessageContaining("Nothing was changed");
+        assertThat(queue.waiting()).isZero();
+        assertThat(queue.refused()).isOne();
+    }
+
+    @Test
+    void aRefusedRetryStaysIndeterminate() {
+        call("first", GET);
+        PutOptions again = PutOptions.defaults().withTimeout(GET.timeout()).retryOf(VersionId.notBefore(1, 2));
+        var retry = call("retry", Demand.put("files", "a", 1, again));
+        pass(2100);
+
+        assertThatThrownBy(() -> retry.getNow(true)).hasCauseInstanceOf(IndeterminateException.class);
+    }
+
+    @Test
+    void aFullQueueRefusesMorePutsButServesStatusAndLeases() {
+        List.of("a", "b", "c", "d").forEach(key -> call(key, put(key)));
+        assertThat(call("e", put("e"))).isCompletedExceptionally();
+        call("status", Demand.EXEMPT);
+        call(
+                "lease",
+                Demand.put(
+                        "files",
+                        "lock",
+                        0,
+                        PutOptions.ifMatch(VersionId.notBefore(1, 2).toString())));
+        end("a");
+        end("b");
+
+        assertThat(started.keySet()).containsExactly("a", "status", "b", "lease");
+    }
+
+    @Test
+    void aHotKeyLeavesTurnsToOthers() {
+        queue = new AdmissionQueue(100, 100, 1000);
+        for (int i = 0; i < 200; i++) {
+            call("hot" + i, put("hot"));
+        }
+        call("cold", put("cold"));
+        assertThat(started).hasSize(AdmissionQueue.LANE_WIDTH + 1).containsKey("cold");
+
+        for (int i = 0; i < 200; i++) {
+            end("hot" + i);
+        }
+        assertThat(queue.waiting()).isZero();
+    }
+
+    @Test
+    void aNestedCallDoesNotWaitForEver() {
+        queue.inTurn(loop, GET, () -> call("inner", Demand.OTHER));
+        assertThat(started).isEmpty();
+        pass(AdmissionQueue.LONGEST_TURN.toMillis() + 100);
+
+        assertThat(started).containsKey("inner");
+    }
+
+    @Test
+    void aStreamThatBlocksGivesUpItsTurn() {
+        queue.inTurn(loop, GET, () -> true, CompletableFuture::new);
+        call("next", GET);
+        pass(200);
+
+        assertThat(started).containsKey("next");
+    }
+
+    @Test
+    void workThatThrowsFreesItsTurn() {
+        assertThatThrownBy(() -> queue.inTurn(loop, GET, () -> {
+                    throw new IllegalStateException("bug");
+                }))
+                .hasMessage("bug");
+        call("next", GET);
+
+        assertThat(started).containsKey("next");
+    }
+
+    @Test
+    void underLastingOverloadTheNewestCallGoesFirst() {
+        call("first", GET);
+        call("old", GET);
+        pass(1500);
+        call("new", GET);
+        end("first");
+
+        assertThat(started).containsOnlyKeys("first", "new");
+    }
+
+    @Test
+    void quickCallsRaiseTheLimitAndSlowOnesLowerIt() {
+        queue = new AdmissionQueue(1, 2, 10);
+        List.of("a", "b", "c", "d").forEach(key -> call(key, put(key)));
+        end("a");
+        pass(1000);
+        end("b");
+
+        assertThat(started).containsOnlyKeys("a", "b", "c");
+    }
+}

@@ -1,0 +1,166 @@
+package io.keplerfs.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.PutOptions;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Prints how many calls a node completes at its best, and when 10,000 virtual threads offer ten times as many. Needs JDK 25 and
+ * {@code -Xmx256m}.
+ *
+ * <p>A blocked thread offers nothing. So the threads are measured alone, and then with async calls that add the rest of the load.
+ */
+class OverloadFigures {
+    private static final int THREADS = 10_000;
+    private static final int ROUNDS = Integer.getInteger("rounds", 3);
+    private static final int SECONDS = Integer.getInteger("seconds", 6);
+
+    /** What the threads do: put, stream or get. */
+    private static final String CALL = System.getProperty("call", "put");
+
+    private static final PutOptions OPTIONS =
+            PutOptions.defaults().withTimeout(Duration.ofSeconds(Integer.getInteger("timeout", 5)));
+
+    private final byte[] content = new byte[Integer.getInteger("bytes", 4096)];
+    private final AtomicLong offered = new AtomicLong();
+    private final AtomicLong completed = new AtomicLong();
+    private final Map<String, Long> failures = new ConcurrentHashMap<>();
+    private Bucket files;
+
+    /** Calls a second. */
+    private record Rates(double offered, double completed) {}
+
+    @Test
+    void tenfoldLoad(@TempDir Path directory) throws Exception {
+        assumeTrue(Runtime.version().feature() >= 21, "needs virtual threads");
+        try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", directory)
+                .httpPort(KeplerOptions.NO_HTTP)
+                .build())) {
+            files = node.cluster().createBucket("files");
+            files.put("read", content);
+            measure(128, 0, 2 * SECONDS);
+            double[] best = new double[ROUNDS];
+            double[] waiting = new double[ROUNDS];
+            double[] tenfold = new double[ROUNDS];
+            for (int i = 0; i < ROUNDS; i++) {
+                best[i] = Math.max(
+                        measure(64, 0, SECONDS).completed(),
+                        measure(256, 0, SECONDS).completed());
+                waiting[i] = measure(THREADS, 0, SECONDS).completed();
+                Rates flood = measure(THREADS, 10 * best[i], 2 * SECONDS);
+                tenfold[i] = flood.completed();
+                System.out.printf(
+                        "best %.0f/s | %d threads %.0f/s | with %.0f/s offered %.0f/s%n",
+                        best[i], THREADS, waiting[i], flood.offered(), tenfold[i]);
+            }
+            System.out.printf(
+                    "%s of %d bytes, heap %d MiB, medians: best %.0f/s | %d threads %.0f/s (%.2f) | tenfold load %.0f/s (%.2f) | failures %s%n",
+                    CALL,
+                    content.length,
+                    Runtime.getRuntime().maxMemory() >> 20,
+                    median(best),
+                    THREADS,
+                    median(waiting),
+                    median(waiting) / median(best),
+                    median(tenfold),
+                    median(tenfold) / median(best),
+                    failures);
+            assertThat(failures.keySet()).isSubsetOf("UnavailableException");
+            assertThat(node.health().live()).isTrue();
+        }
+    }
+
+    private Rates measure(int threads, double offersPerSecond, int seconds) throws Exception {
+        ExecutorService callers = (ExecutorService)
+                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        for (int i = 0; i < threads; i++) {
+            callers.execute(() -> {
+                while (!callers.isShutdown()) {
+                    call();
+                }
+            });
+        }
+        long offeredBefore = offered.get();
+        long completedBefore = completed.get();
+        long begunNanos = System.nanoTime();
+        double elapsed = 0;
+        for (; elapsed < seconds; elapsed = (System.nanoTime() - begunNanos) / 1e9) {
+            if (offered.get() - offeredBefore < offersPerSecond * elapsed) {
+                callAsync();
+            } else {
+                LockSupport.parkNanos(5_000_000);
+            }
+        }
+        Rates rates =
+                new Rates((offered.get() - offeredBefore) / elapsed, (completed.get() - completedBefore) / elapsed);
+        callers.shutdown();
+        await().atMost(Duration.ofMinutes(2))
+                .until(() -> callers.isTerminated()
+                        && offered.get() == failures.values().stream().reduce(completed.get(), Long::sum));
+        return rates;
+    }
+
+    private String nextKey() {
+        return "file/" + offered.incrementAndGet() % 50_000;
+    }
+
+    private void call() {
+        String key = nextKey();
+        try {
+            switch (CALL) {
+                case "put" -> files.put(key, content, OPTIONS);
+                case "stream" -> files.put(key, new BufferedInputStream(new ByteArrayInputStream(content), 1), OPTIONS);
+                default -> {
+                    try (InputStream file = files.open("read")) {
+                        file.transferTo(OutputStream.nullOutputStream());
+                    }
+                }
+            }
+            count(null);
+        } catch (IOException | RuntimeException | OutOfMemoryError failure) {
+            count(failure);
+            // The pause that a refusal asks for.
+            LockSupport.parkNanos(1_000_000_000);
+        }
+    }
+
+    private void callAsync() {
+        String key = nextKey();
+        CompletableFuture<?> call = CALL.equals("get") ? files.getAsync("read") : files.putAsync(key, content, OPTIONS);
+        var unused = call.whenComplete((result, failure) -> count(failure));
+    }
+
+    private void count(Throwable failure) {
+        if (failure == null) {
+            completed.incrementAndGet();
+        } else {
+            failures.merge(failure.getClass().getSimpleName(), 1L, Long::sum);
+        }
+    }
+
+    private static double median(double[] values) {
+        return Arrays.stream(values).sorted().toArray()[values.length / 2];
+    }
+}
