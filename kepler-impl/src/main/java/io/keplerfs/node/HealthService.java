@@ -69,7 +69,10 @@ record HealthService(
         if (!own.ready()) {
             return Optional.of(own.reason());
         }
-        return views.ownsData() ? calls.probe(redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff())).join() : Optional.empty();
+        return views.ownsData()
+                ? calls.probe(redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
+                        .join()
+                : Optional.empty();
     }
 
     /** Why this node serves no call of the application or of a gateway. Empty if it serves. */

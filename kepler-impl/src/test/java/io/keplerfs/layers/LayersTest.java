@@ -84,7 +84,9 @@ class LayersTest {
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
             entry("files.cleanup", "ReplacedVersionCleanup"),
             entry("files.content", "EmbeddedFileSnapshot"),
-            entry("files.context", "ApplicationCalls AsyncSemaphore CallWatcher ChunkBufferPool NodeContext"),
+            entry(
+                    "files.context",
+                    "ApplicationCalls AsyncSemaphore CallBudget CallWatcher ChunkBufferPool NodeContext"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.targets", "FollowClock TargetLink TargetsFile"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),

@@ -39,7 +39,7 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
     private final Duration timeout;
     private final Set<Callback> unfinished = ConcurrentHashMap.newKeySet();
 
-    /** Callbacks that wait for one of {@link #MAX_THREADS}. */
+    /** Callbacks that wait for a thread. */
     @GuardedBy("this")
     private final Queue<Callback> waiting = new ArrayDeque<>();
 
@@ -52,6 +52,9 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
 
     @GuardedBy("this")
     private boolean watched;
+
+    @GuardedBy("this")
+    private boolean waking;
 
     /**
      * @param chosen the application's executor. If it is empty, callbacks run on the threads of this class
@@ -92,8 +95,18 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
         Callback callback = new Callback(task);
         unfinished.add(callback);
         synchronized (this) {
+            waiting.add(callback);
+        }
+        addThread();
+    }
+
+    /** Wakes one thread at a time, which wakes the next. So a burst of quick callbacks takes few threads, and little time of the loop. */
+    private void addThread() {
+        synchronized (this) {
+            if (waking || waiting.isEmpty()) {
+                return;
+            }
             if (running >= MAX_THREADS) {
-                waiting.add(callback);
                 if (!watched) {
                     watched = true;
                     threads.execute(this::watch);
@@ -101,16 +114,42 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
                 return;
             }
             running++;
+            waking = true;
         }
-        start(callback);
+        try {
+            threads.execute(this::wakeUp);
+        } catch (OutOfMemoryError noThread) {
+            synchronized (this) {
+                running--;
+                waking = false;
+            }
+            throw noThread;
+        }
+    }
+
+    private void wakeUp() {
+        Callback first;
+        synchronized (this) {
+            waking = false;
+            first = next();
+        }
+        try {
+            addThread();
+        } finally {
+            runFrom(first);
+        }
     }
 
     private void start(Callback callback) {
-        threads.execute(() -> {
-            for (Callback next = callback; next != null; next = next()) {
-                handOver(next);
-            }
-        });
+        threads.execute(() -> runFrom(callback));
+    }
+
+    private void runFrom(@Nullable Callback first) {
+        for (Callback next = first; next != null; next = next()) {
+            handOver(next);
+            // An interrupt that one callback leaves behind is not meant for the next.
+            Thread.interrupted();
+        }
     }
 
     /** Adds a thread whenever no waiting callback has got one for a second. The running ones may all wait for it. */

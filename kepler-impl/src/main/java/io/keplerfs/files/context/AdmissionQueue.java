@@ -47,7 +47,7 @@ public final class AdmissionQueue {
     private final Map<Object, Lane> lanes = new HashMap<>();
 
     /** The first kind is served next. No line is empty. */
-    private final Map<Demand.Kind, NavigableSet<Turn>> lines = new LinkedHashMap<>();
+    private final Map<Demand.Kind, Line> lines = new LinkedHashMap<>();
 
     private int limit;
     private int waiting;
@@ -55,8 +55,54 @@ public final class AdmissionQueue {
     private long refused;
     private boolean sweeps;
 
+    private static final class Line {
+        private final NavigableSet<Turn> turns = new TreeSet<>(BY_ARRIVAL);
+
+        /** Since when calls wait here without a break, and how many were served in that time. */
+        private long sinceNanos;
+
+        private long served;
+
+        void add(Turn turn, long nowNanos) {
+            if (turns.isEmpty()) {
+                sinceNanos = nowNanos;
+                served = 0;
+            }
+            turns.add(turn);
+        }
+
+        boolean remove(Turn turn) {
+            return turns.remove(turn);
+        }
+
+        boolean isEmpty() {
+            return turns.isEmpty();
+        }
+
+        /** Whether the line is too long for the timeout of a new call. The pace of its first moments says little, so a burst gets in. */
+        boolean isHopelessFor(Turn turn) {
+            double timeouts = (double) (turn.sinceNanos - sinceNanos)
+                    / turn.demand.timeout().toNanos();
+            return timeouts > 0.25 && turns.size() > served / timeouts;
+        }
+
+        /**
+         * Takes the oldest call, unless that has used half of its time. Then it takes the newest, because under lasting overload every
+         * call would start just when its client gives up.
+         */
+        Turn takeNext(long nowNanos) {
+            Turn oldest = turns.first();
+            boolean isLate =
+                    nowNanos - oldest.sinceNanos > oldest.demand.timeout().toNanos() / 2;
+            Turn next = isLate ? turns.last() : oldest;
+            turns.remove(next);
+            served++;
+            return next;
+        }
+    }
+
     private static final class Lane {
-        final NavigableSet<Turn> outside = new TreeSet<>(BY_ARRIVAL);
+        final Line outside = new Line();
         int inside;
     }
 
@@ -111,8 +157,7 @@ public final class AdmissionQueue {
             case RUNS -> run(loop, turn, work);
             case WAITS -> runLater(loop, turn, work);
             case REFUSED ->
-                CompletableFuture.failedFuture(
-                        demand.refusal("this node is overloaded: " + mostWaiting + " calls wait already"));
+                CompletableFuture.failedFuture(demand.refusal("this node is overloaded: too many calls wait already"));
         };
     }
 
@@ -143,8 +188,7 @@ public final class AdmissionQueue {
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
         boolean fitsLane = lane == null || lane.inside < LANE_WIDTH;
         boolean runs = fitsLane && running.size() < limit;
-        // A full queue still takes the few calls of a kind that has not filled it.
-        if (!runs && waiting >= mostWaiting && (!fitsLane || lineOf(turn).size() >= leastRunning)) {
+        if (!runs && isTooLong(lane == null || fitsLane ? lineOf(turn) : lane.outside, turn)) {
             refused++;
             return Arrival.REFUSED;
         }
@@ -154,7 +198,7 @@ public final class AdmissionQueue {
             if (fitsLane) {
                 turn.lane.inside++;
             } else {
-                turn.lane.outside.add(turn);
+                turn.lane.outside.add(turn, turn.sinceNanos);
             }
         }
         if (runs) {
@@ -162,20 +206,25 @@ public final class AdmissionQueue {
             return Arrival.RUNS;
         }
         if (fitsLane) {
-            lineOf(turn).add(turn);
+            lineOf(turn).add(turn, turn.sinceNanos);
         }
         waiting++;
         sweepLater(loop);
         return Arrival.WAITS;
     }
 
-    private NavigableSet<Turn> lineOf(Turn turn) {
-        return lines.computeIfAbsent(turn.demand.kind(), kind -> new TreeSet<>(BY_ARRIVAL));
+    /** A short line always takes the call, so that a flood of one kind or key does not shut out the others. */
+    private boolean isTooLong(Line line, Turn turn) {
+        return line.turns.size() >= leastRunning && (waiting >= mostWaiting || line.isHopelessFor(turn));
+    }
+
+    private Line lineOf(Turn turn) {
+        return lines.computeIfAbsent(turn.demand.kind(), kind -> new Line());
     }
 
     /** Returns false if the call has got its turn meanwhile. */
     private synchronized boolean withdraw(Loop loop, Turn turn) {
-        NavigableSet<Turn> line = lines.get(turn.demand.kind());
+        Line line = lines.get(turn.demand.kind());
         if (line != null && line.remove(turn)) {
             if (line.isEmpty()) {
                 lines.remove(turn.demand.kind());
@@ -203,8 +252,8 @@ public final class AdmissionQueue {
     private void leaveLane(Loop loop, Turn turn) {
         Lane lane = turn.lane;
         if (lane != null && !lane.outside.isEmpty()) {
-            Turn next = takeNext(lane.outside, loop.nanoTime());
-            lineOf(next).add(next);
+            Turn next = lane.outside.takeNext(loop.nanoTime());
+            lineOf(next).add(next, loop.nanoTime());
         } else if (lane != null && --lane.inside == 0) {
             lanes.remove(turn.laneKey);
         }
@@ -213,8 +262,8 @@ public final class AdmissionQueue {
     private void grantFreeTurns(Loop loop) {
         while (running.size() < limit && !lines.isEmpty()) {
             long nowNanos = loop.nanoTime();
-            NavigableSet<Turn> line = lines.values().iterator().next();
-            Turn next = takeNext(line, nowNanos);
+            Line line = lines.values().iterator().next();
+            Turn next = line.takeNext(nowNanos);
             lines.remove(next.demand.kind());
             if (!line.isEmpty()) {
                 lines.put(next.demand.kind(), line);
@@ -224,18 +273,6 @@ public final class AdmissionQueue {
             running.add(next);
             loop.execute(() -> next.granted.complete(true));
         }
-    }
-
-    /**
-     * Takes the oldest call, unless that has used half of its time. Then it takes the newest, because under lasting overload every
-     * call would start just when its client gives up.
-     */
-    private static Turn takeNext(NavigableSet<Turn> line, long nowNanos) {
-        Turn oldest = line.first();
-        boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.timeout().toNanos() / 2;
-        Turn next = isLate ? line.last() : oldest;
-        line.remove(next);
-        return next;
     }
 
     private void sweepLater(Loop loop) {

@@ -225,14 +225,19 @@ public final class ApplicationCalls {
             return CompletableFuture.failedFuture(closed());
         }
         try {
-            call.get().whenComplete((value, failure) -> {
+            CompletableFuture<T> running = call.get();
+            boolean endedAtOnce = running.isDone();
+            running.whenComplete((value, failure) -> {
                 try {
                     end(async, open);
                     if (failure == null) {
                         callbacks.execute(() -> result.complete(value));
                     } else {
                         Throwable outcome = OutOfMemory.reveal(outcome(failure, ifCutOff));
-                        callbacks.execute(() -> result.completeExceptionally(outcome));
+                        // A refusal must cost little, and the future has no callback before it is returned.
+                        Executor completer =
+                                endedAtOnce && outcome instanceof UnavailableException ? Runnable::run : callbacks;
+                        completer.execute(() -> result.completeExceptionally(outcome));
                     }
                 } catch (OutOfMemoryError untold) {
                     // This stage would swallow the error, and the caller would wait for ever.

@@ -20,8 +20,8 @@ public record CallBudget(AdmissionQueue calls, AdmissionQueue streams, BufferBud
     /** Each holds up to a medium file while it waits for its commit or a chunk buffer. */
     static final int MOST_STREAMS = 256;
 
-    /** A call that waits takes about half of this. */
-    static final int HEAP_PER_WAITING_CALL = 2 << 10;
+    /** A call that waits takes about a quarter of this. */
+    static final int HEAP_PER_WAITING_CALL = 4 << 10;
 
     public static CallBudget ofHeap(long heapBytes) {
         int mostWaiting = (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_PER_WAITING_CALL);

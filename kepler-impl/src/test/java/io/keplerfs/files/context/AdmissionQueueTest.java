@@ -133,11 +133,22 @@ class AdmissionQueueTest {
     void underLastingOverloadTheNewestCallGoesFirst() {
         call("first", GET);
         call("old", GET);
-        pass(1500);
         call("new", GET);
+        pass(1500);
         end("first");
 
         assertThat(started).containsOnlyKeys("first", "new");
+    }
+
+    @Test
+    void aCallIsRefusedAtOnceIfTheLineMovesTooSlowlyForItsTimeout() {
+        call("first", GET);
+        call("second", GET);
+        pass(1000);
+
+        assertThat(call("hurried", GET)).isCompletedExceptionally();
+        assertThat(call("patient", Demand.of(Demand.Kind.GET, Duration.ofMinutes(1))))
+                .isNotDone();
     }
 
     @Test
