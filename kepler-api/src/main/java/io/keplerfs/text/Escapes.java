@@ -12,6 +12,10 @@ public final class Escapes {
 
     /** Returns one line, with such characters as JSON escapes them. So a line of JSON keeps its meaning. */
     public static String visible(String text) {
+        // Every exception passes here, and an overloaded node refuses thousands of calls a second.
+        if (text.chars().allMatch(each -> each >= ' ' && each <= '~')) {
+            return text;
+        }
         return CONTROL.matcher(text)
                 .replaceAll(
                         found -> String.format("\\\\u%04x", (int) found.group().charAt(0)));

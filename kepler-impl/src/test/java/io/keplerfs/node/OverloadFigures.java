@@ -19,8 +19,10 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -69,7 +71,11 @@ class OverloadFigures {
                         measure(64, 0, SECONDS).completed(),
                         measure(256, 0, SECONDS).completed());
                 waiting[i] = measure(THREADS, 0, SECONDS).completed();
-                Rates flood = measure(THREADS, 10 * best[i], 2 * SECONDS);
+                double load = 10 * best[i];
+                // Each refusal records the stack of its caller, and that of a JUnit test is deep.
+                FutureTask<Rates> flooding = new FutureTask<>(() -> measure(THREADS, load, 2 * SECONDS));
+                new Thread(flooding).start();
+                Rates flood = flooding.get();
                 tenfold[i] = flood.completed();
                 System.out.printf(
                         "best %.0f/s | %d threads %.0f/s | with %.0f/s offered %.0f/s%n",
@@ -95,13 +101,16 @@ class OverloadFigures {
     private Rates measure(int threads, double offersPerSecond, int seconds) throws Exception {
         ExecutorService callers = (ExecutorService)
                 Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        CountDownLatch started = new CountDownLatch(threads);
         for (int i = 0; i < threads; i++) {
             callers.execute(() -> {
+                started.countDown();
                 while (!callers.isShutdown()) {
                     call();
                 }
             });
         }
+        started.await();
         long offeredBefore = offered.get();
         long completedBefore = completed.get();
         long begunNanos = System.nanoTime();

@@ -128,7 +128,8 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
         broken = false;
         current = closed ? NOTHING : withinBudget(piece);
         long number = pieces;
-        loop.schedule(FileRangeReader.LONGEST_HOLD, () -> giveBack(number));
+        // Setting a timer takes a lock that the loop needs, and there can be thousands of readers.
+        loop.execute(() -> loop.schedule(FileRangeReader.LONGEST_HOLD, () -> giveBack(number)));
     }
 
     /** Returns as much of the piece as this stream may hold. The rest is fetched again. */

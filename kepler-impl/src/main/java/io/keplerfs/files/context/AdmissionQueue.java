@@ -42,6 +42,9 @@ public final class AdmissionQueue {
     private final int mostRunning;
     private final int mostWaiting;
 
+    /** Taken before the monitor by arriving calls, so that the loop competes with one of them instead of thousands. */
+    private final Object entrance = new Object();
+
     // The monitor guards all that follows, with the fields of turns and lanes. No future completes under it.
     private final Set<Turn> running = new LinkedHashSet<>();
     private final Map<Object, Lane> lanes = new HashMap<>();
@@ -153,7 +156,11 @@ public final class AdmissionQueue {
             return work.get();
         }
         Turn turn = new Turn(demand, isIdle, loop.nanoTime());
-        return switch (arrive(loop, turn)) {
+        Arrival arrival;
+        synchronized (entrance) {
+            arrival = arrive(loop, turn);
+        }
+        return switch (arrival) {
             case RUNS -> run(loop, turn, work);
             case WAITS -> runLater(loop, turn, work);
             case REFUSED ->
@@ -171,6 +178,12 @@ public final class AdmissionQueue {
     }
 
     private <T> CompletableFuture<T> runLater(Loop loop, Turn turn, Supplier<CompletableFuture<T>> work) {
+        // Setting a timer takes a lock that the loop needs.
+        loop.execute(() -> limitWait(loop, turn));
+        return turn.granted.thenCompose(granted -> run(loop, turn, work));
+    }
+
+    private void limitWait(Loop loop, Turn turn) {
         Duration timeout = turn.demand.timeout();
         Loop.Timer expiry = loop.schedule(timeout, () -> {
             if (withdraw(loop, turn)) {
@@ -178,10 +191,7 @@ public final class AdmissionQueue {
                         "this node is overloaded: the call got no turn within " + timeout.toMillis() + " ms"));
             }
         });
-        return turn.granted.thenCompose(granted -> {
-            expiry.cancel();
-            return run(loop, turn, work);
-        });
+        turn.granted.thenAccept(granted -> expiry.cancel());
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {

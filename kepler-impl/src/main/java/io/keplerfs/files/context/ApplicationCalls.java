@@ -11,11 +11,11 @@ import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
@@ -48,10 +48,10 @@ public final class ApplicationCalls {
     private final CallBudget budget;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition callEnded = lock.newCondition();
-    /** Accessed under the lock. */
-    private final Set<Async> async = new HashSet<>();
-    /** Accessed under the lock. */
-    private final Set<Blocking> blocking = new HashSet<>();
+
+    private final Set<Async> async = ConcurrentHashMap.newKeySet();
+
+    private final Set<Blocking> blocking = ConcurrentHashMap.newKeySet();
     /** Changed under the lock. */
     private volatile State state = State.OPEN;
 
@@ -124,7 +124,7 @@ public final class ApplicationCalls {
         }
     }
 
-    /** One blocking call. Its fields are accessed under the lock. */
+    /** One blocking call. */
     private static final class Blocking {
         private final Thread thread = Thread.currentThread();
         /** How many running calls end only after this one: itself, and the async put that it reads a stream for. */
@@ -132,6 +132,7 @@ public final class ApplicationCalls {
 
         private final Duration timeout;
         private volatile boolean interrupted;
+        private boolean left;
 
         Blocking(int calls, Duration timeout) {
             this.timeout = timeout;
@@ -139,10 +140,18 @@ public final class ApplicationCalls {
         }
 
         /** The stream of a put may itself close the node. It is not interrupted then. */
-        void cutOff() {
-            if (thread != Thread.currentThread() && !thread.isInterrupted()) {
+        synchronized void cutOff() {
+            if (!left && thread != Thread.currentThread() && !thread.isInterrupted()) {
                 interrupted = true;
                 thread.interrupt();
+            }
+        }
+
+        /** The application must not take the interrupt that has ended its call for one of its own. */
+        synchronized void leave() {
+            left = true;
+            if (interrupted) {
+                Thread.interrupted();
             }
         }
     }
@@ -277,6 +286,7 @@ public final class ApplicationCalls {
     private <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work, State latest, Blocking call)
             throws IOException {
         if (!begin(blocking, call, latest)) {
+            call.leave();
             throw closed();
         }
         try {
@@ -289,30 +299,30 @@ public final class ApplicationCalls {
             throw failure;
         } finally {
             end(blocking, call);
-            if (call.interrupted) {
-                // This node has interrupted the thread to end the call. The application must not take it for an
-                // interrupt of its own.
-                Thread.interrupted();
-            }
+            call.leave();
         }
     }
 
+    /** Adds the call before it reads the state, so a thread that changes the state either sees the call or has it refused. */
     private <C> boolean begin(Set<C> calls, C call, State latest) {
-        lock.lock();
-        try {
-            return state.compareTo(latest) <= 0 && !hasFailed() && calls.add(call);
-        } finally {
-            lock.unlock();
+        calls.add(call);
+        boolean allowed = state.compareTo(latest) <= 0 && !hasFailed();
+        if (!allowed) {
+            end(calls, call);
         }
+        return allowed;
     }
 
+    /** Takes no lock while the node is open. The loop would wait for it behind thousands of callers. */
     private <C> void end(Set<C> calls, C call) {
-        lock.lock();
-        try {
-            calls.remove(call);
-            callEnded.signalAll();
-        } finally {
-            lock.unlock();
+        calls.remove(call);
+        if (state != State.OPEN) {
+            lock.lock();
+            try {
+                callEnded.signalAll();
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -385,20 +395,13 @@ public final class ApplicationCalls {
     }
 
     private void cutOffWithin(Duration timeout) {
-        List<Async> futures;
-        List<Blocking> threads;
-        lock.lock();
-        try {
-            futures = async.stream()
-                    .filter(call -> call.timeout.compareTo(timeout) <= 0)
-                    .toList();
-            threads = blocking.stream()
-                    .filter(call -> call.timeout.compareTo(timeout) <= 0)
-                    .toList();
-            threads.forEach(Blocking::cutOff);
-        } finally {
-            lock.unlock();
-        }
+        List<Async> futures = async.stream()
+                .filter(call -> call.timeout.compareTo(timeout) <= 0)
+                .toList();
+        List<Blocking> threads = blocking.stream()
+                .filter(call -> call.timeout.compareTo(timeout) <= 0)
+                .toList();
+        threads.forEach(Blocking::cutOff);
         for (Async call : futures) {
             call.cutOff.run();
             end(async, call);
