@@ -111,6 +111,7 @@ class OverloadFigures {
             });
         }
         started.await();
+        long cpuBefore = cpuMicros();
         long offeredBefore = offered.get();
         long completedBefore = completed.get();
         long begunNanos = System.nanoTime();
@@ -124,11 +125,18 @@ class OverloadFigures {
         }
         Rates rates =
                 new Rates((offered.get() - offeredBefore) / elapsed, (completed.get() - completedBefore) / elapsed);
+        System.out.printf(
+                "%d threads: %.0f us of CPU for each completed call%n",
+                threads, (cpuMicros() - cpuBefore) / (rates.completed() * elapsed));
         callers.shutdown();
         await().atMost(Duration.ofMinutes(2))
                 .until(() -> callers.isTerminated()
                         && offered.get() == failures.values().stream().reduce(completed.get(), Long::sum));
         return rates;
+    }
+
+    private static long cpuMicros() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos() / 1000;
     }
 
     private String nextKey() {
