@@ -100,8 +100,9 @@ class FlawedPlugInsTest {
         }
 
         @Override
-        public int start(Local local, Handler handler) throws IOException {
-            return super.start(new Local(local.id(), local.bindHost(), local.port(), "", local.threads()), handler);
+        public int start(Transport.Local local, Handler handler) throws IOException {
+            return super.start(
+                    new Transport.Local(local.id(), local.bindHost(), local.port(), "", local.threads()), handler);
         }
     }
 
@@ -129,10 +130,10 @@ class FlawedPlugInsTest {
             protected Membership newMembership() {
                 return new ForwardingMembership(BuiltIns.membership()) {
                     @Override
-                    public void start(Local local, Host host) {
+                    public void start(Membership.Local local, Host host) {
                         registry.add("127.0.0.1:" + local.self().address().gossipPort());
                         super.start(
-                                new Local(
+                                new Membership.Local(
                                         local.self(),
                                         List.copyOf(registry),
                                         local.known(),
