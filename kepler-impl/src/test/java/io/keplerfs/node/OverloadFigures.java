@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class OverloadFigures {
     private static final String CALL = System.getProperty("call", "put");
 
     private static final PutOptions OPTIONS =
-            PutOptions.defaults().withTimeout(Duration.ofSeconds(Integer.getInteger("timeout", 5)));
+            PutOptions.defaults().withTimeout(Duration.ofSeconds(Integer.getInteger("timeout", 15)));
 
     private final byte[] content = new byte[Integer.getInteger("bytes", 4096)];
     private final AtomicLong offered = new AtomicLong();
@@ -111,6 +112,8 @@ class OverloadFigures {
             });
         }
         started.await();
+        // The start of 10,000 threads often costs a full collection, which is no work of the node.
+        TimeUnit.SECONDS.sleep(1);
         long cpuBefore = cpuMicros();
         long offeredBefore = offered.get();
         long completedBefore = completed.get();
