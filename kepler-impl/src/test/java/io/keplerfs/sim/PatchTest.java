@@ -45,7 +45,7 @@ class PatchTest {
     @Test
     void aPatchMustCompile() {
         assertThatIllegalStateException()
-                .isThrownBy(new Patch("BROKEN", "@@ RegisterWrite\n-repeated = true;\n+repeated = 1;")::plant)
+                .isThrownBy(new Patch("BROKEN", "@@ RegisterWrite\n-hurried = true;\n+hurried = 1;")::plant)
                 .withMessageContaining("BROKEN does not compile");
     }
 
@@ -64,7 +64,7 @@ class PatchTest {
     @Tag("long")
     @Test
     void aHarmlessPatchChangesNoEventOfASimulation() {
-        PatchedCode copy = new Patch("HARMLESS", "@@ RegisterWrite\n-repeated = true;\n+repeated = !false;").plant();
+        PatchedCode copy = new Patch("HARMLESS", "@@ RegisterWrite\n-hurried = true;\n+hurried = !false;").plant();
 
         assertThat(copy.call(PatchTest::events)).hasSizeGreaterThan(100).isEqualTo(events());
     }

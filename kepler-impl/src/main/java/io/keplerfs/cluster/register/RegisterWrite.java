@@ -12,10 +12,11 @@ import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
 import io.keplerfs.spi.Ballot;
-import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -35,14 +36,10 @@ import org.jspecify.annotations.Nullable;
  * ({@link PromiseCache}). After a failed attempt the write pauses and tries again, until the deadline.
  *
  * <p>The field {@link #sent} outlives an attempt. While an owner may have accepted the write, every attempt first asks
- * whether the write has happened already, see {@link #onPromises}. Only an accept round with a majority ends that doubt,
+ * whether the write has happened already, see {@link AtMostOnce}. Only an accept round with a majority ends that doubt,
  * because an owner outside the majority of a prepare round may know more.
  */
 final class RegisterWrite {
-    private static final long NEVER = Long.MAX_VALUE;
-    /** How far the time in an id can be ahead, because the clock of its maker was wrong. */
-    private static final Duration MOST_AHEAD = Duration.ofDays(1);
-
     /** The pause of a write in doubt doubles after so many attempts. Its owners may be failing for good. */
     private static final int QUICK_ATTEMPTS = 32;
 
@@ -61,24 +58,17 @@ final class RegisterWrite {
     /** The value on which each attempt was built, by the time of its ballot. */
     private final Map<Long, RegisterValue> bases = new LinkedHashMap<>();
 
-    /** Whether this or another node may have tried the same write before. */
-    private boolean repeated;
-
     /** Whether the write depended on no value when it began. */
     private final boolean unconditional;
-    /** No write that had happened when this one began has a later time. */
-    private long newestBefore = NEVER;
-    /** The write has not happened under a ballot below this time. */
-    private long neverBefore;
-    /** Takes the place of the attempts that can never be chosen, because a repetition through another node still can. */
-    private long doubtSince = NEVER;
+
+    private AtMostOnce.Findings findings = AtMostOnce.Findings.NONE;
     /** The time of the current value when the owners last could not tell the fate. */
-    private long undecidedAt = NEVER;
+    private long undecidedAt = AtMostOnce.NEVER;
 
     private @Nullable OwnPromise ownPromise;
     private int sends;
     private boolean hurried;
-    private boolean chosen;
+
     private int attempts;
     private Fate fate = Fate.PERHAPS;
 
@@ -87,7 +77,7 @@ final class RegisterWrite {
         this.clock = clock;
         this.promiseCache = promiseCache;
         this.task = task;
-        this.repeated = task.mayHaveBeenSent();
+
         this.unconditional = !task.needsCurrent();
     }
 
@@ -95,13 +85,9 @@ final class RegisterWrite {
      * The time at which the id of the write was made. 0 if the id does not tell, or tells a time that cannot be right. See
      * {@link RegisterValue.PastWrite#latestTime}.
      */
-    private long timeOfId() {
-        return timeOf(task.write());
-    }
-
     private long timeOf(VersionId id) {
         long millis = id.notBeforeMillis().orElse(0);
-        boolean possible = millis <= acceptors.loop().time().millis() + MOST_AHEAD.toMillis();
+        boolean possible = millis <= acceptors.loop().time().millis() + AtMostOnce.MOST_AHEAD.toMillis();
         return possible ? HybridClock.stamp(millis) : 0;
     }
 
@@ -125,8 +111,7 @@ final class RegisterWrite {
             fail(Patience.IS_OVER);
             return;
         } else if (!mayHaveBeenAccepted()) {
-            newestBefore = NEVER;
-            neverBefore = 0;
+            findings = AtMostOnce.Findings.NONE;
             if (task.isBetterElsewhere()) {
                 fail("other nodes write the key too");
                 return;
@@ -282,41 +267,35 @@ final class RegisterWrite {
 
     /** A majority is enough, unless the other owners can still tell whether this write has happened. */
     private boolean isEnough(Round round) {
+        Promises promises = Promises.of(round);
         return round.won()
-                && (round.isComplete() || !mayHaveBeenAccepted() || fate(currentOf(round), round) != Fate.PERHAPS);
+                && (round.isComplete()
+                        || !mayHaveBeenAccepted()
+                        || rules().fate(promises, promises.current()) != Fate.PERHAPS);
     }
 
-    /**
-     * Applies the at-most-once rules: (a) this write is current, (b) it is an ancestor of the current value, (c) a
-     * majority of the owners may remember it, (d) it never happened, (e) an unconditional write has
-     * replaced it, if it happened. See docs/internals/protocol.md#at-most-once.
-     */
     private void onPromises(Round round, Ballot ballot) {
-        boolean knowsItsAttempts = task.route().isWithdrawn() && isNew(ballot);
-        if (!mayHaveBeenAccepted() && isRemembered(round) && !knowsItsAttempts) {
-            repeated = true;
-            retryNow("a repetition of this write has arrived before it");
-            return;
+        Promises promises = Promises.of(round);
+        RegisterValue current = promises.current();
+        AtMostOnce.Step step = rules().judge(promises, current, ballot, isNew(ballot), level());
+        fate = step.fate();
+        findings = step.findings();
+        switch (step.verdict()) {
+            case NEW -> decide(round, ballot, current, promises.agree());
+            case REPEATED -> retryNow("a repetition of this write has arrived before it");
+            case HAPPENED -> confirmEarlierAttempt(round, ballot, current);
+            case UNKNOWN -> stayInDoubt(round, ballot, current);
+            case NOT_YET -> decide(round, ballot, current, false);
+            case OVER -> beginAnew(round, ballot, current);
         }
-        RegisterValue current = currentOf(round);
-        fate = fate(current, round);
-        boolean retried = mayHaveBeenAccepted();
-        boolean happened = chosen || fate == Fate.CURRENT || fate == Fate.SUPERSEDED;
-        boolean overwritten = retried && fate == Fate.PERHAPS && isOverwritten(current, round);
-        newestBefore = Math.min(newestBefore, current.time());
-        if (retried && (happened || overwritten)) {
-            applyAgainToItsBase(current);
-            if (fate != Fate.CURRENT && !task.requireAll() && isSettled(round)) {
-                done(current, newestOf(round), round, true);
-            } else {
-                finish(round, ballot, current, fate != Fate.CURRENT);
-            }
-        } else if (retried && fate == Fate.PERHAPS && !task.goesOnInDoubt()) {
-            stayInDoubt(round, current);
-        } else if (retried && fate == Fate.NEVER && !repeated) {
-            beginAnew(round, ballot, current);
+    }
+
+    private void confirmEarlierAttempt(Round round, Ballot ballot, RegisterValue current) {
+        applyAgainToItsBase(current);
+        if (fate != Fate.CURRENT && !task.requireAll() && rules().isSettled(Promises.of(round), level())) {
+            done(current, Promises.of(round).newest(), round, true);
         } else {
-            decide(round, ballot, current);
+            finish(round, ballot, current, fate != Fate.CURRENT);
         }
     }
 
@@ -329,51 +308,13 @@ final class RegisterWrite {
                 .ifPresent(task.change()::apply);
     }
 
-    /**
-     * Rule e. Whether an unconditional write has happened since this one began, which is unconditional too. If this one never was
-     * current, it counts as the write just before that one, and nobody can tell the difference. The owners that have answered must be
-     * enough for the doubt, so that a later retry does not take the write for a new one.
-     */
-    private boolean isOverwritten(RegisterValue current, Round round) {
-        Map<NodeId, Promised> promises = round.answers(Promised.class);
-        boolean mayBeKnown = isForgotten(current.forgottenUpTo())
-                || round.ownerSets()
-                        .isMajorityOfAny(owner -> promises.containsKey(owner) && mayKnow(promises.get(owner)));
-        return unconditional && !task.mayHaveBeenSent() && mayBeKnown && current.overwrittenAt() > newestBefore(round);
-    }
-
-    private long newestBefore(Round promises) {
-        long newest = newestBefore;
-        for (Map.Entry<Round, Ballot> accept : sent.entrySet()) {
-            long time = accept.getValue().time();
-            boolean ledAMajority = isOnlyAttemptOnMajority(accept.getKey(), promises);
-            newest = Math.min(
-                    newest, ledAMajority ? time : Math.max(time, accept.getKey().newestOfMajority()));
-        }
-        return newest;
-    }
-
-    /**
-     * Whether a majority remembers the write although it was sent once. They have accepted that ballot, or a proposer has found it to
-     * be the highest of a majority. So it is above all that had happened before.
-     */
-    private boolean isOnlyAttemptOnMajority(Round accept, Round promises) {
-        Map<NodeId, Promised> answers = promises.answers(Promised.class);
-        return sends == 1
-                && !repeated
-                && !task.route().isWithdrawn()
-                && accept.ownerSets().equals(promises.ownerSets())
-                && promises.ownerSets().sets().size() == 1
-                && promises.ownerSets()
-                        .isMajority(owner ->
-                                answers.containsKey(owner) && answers.get(owner).knowsWrite());
-    }
-
     /** Rule c. Another round may tell more: an owner that refused this one, or rule e while the key is being written. */
-    private void stayInDoubt(Round round, RegisterValue current) {
+    private void stayInDoubt(Round round, Ballot ballot, RegisterValue current) {
         boolean moves = unconditional && current.time() != undecidedAt;
         undecidedAt = current.time();
-        if (!task.mayHaveBeenSent() && hasLevelTwo() && (moves || round.highestRefusedTime() > 0)) {
+        if (task.goesOnInDoubt()) {
+            decide(round, ballot, current, false);
+        } else if (!task.mayHaveBeenSent() && hasLevelTwo() && (moves || round.highestRefusedTime() > 0)) {
             retryLater(round);
         } else {
             result.complete(new ChangeResult.Indeterminate(
@@ -381,100 +322,31 @@ final class RegisterWrite {
         }
     }
 
-    /** Rule d. If the earlier attempts are over for good, another node can take the write. It must arrive there while it is new. */
+    /** The earlier attempts are over for good, so another node can take the write. It must arrive there while it is new. */
     private void beginAnew(Round round, Ballot ballot, RegisterValue current) {
-        neverBefore = ballot.time();
-        if (isSettled(round)) {
-            sent.clear();
-            bases.clear();
-            if (task.isBetterElsewhere() && isYoungerThan(Registers.NEW.dividedBy(2), ballot)) {
-                doubtSince = NEVER;
-                task.withdraw();
-                retryNow(round.toString());
-                return;
-            }
-            doubtSince = ballot.time();
+        sent.clear();
+        bases.clear();
+        if (task.isBetterElsewhere() && isYoungerThan(Registers.NEW.dividedBy(2), ballot)) {
+            findings = AtMostOnce.Findings.NONE;
+            task.withdraw();
+            retryNow(round.toString());
+        } else {
+            decide(round, ballot, current, true);
         }
-        decide(round, ballot, current);
     }
 
-    /** Whether a majority agrees on a ballot that is not below any attempt of this write. Then no attempt can surface any more. */
-    private boolean isSettled(Round round) {
-        Ballot newest = newestOf(round);
-        return hasLevelTwo()
-                && !task.mayHaveBeenSent()
-                && isAgreed(round)
-                && sent.values().stream().allMatch(attempt -> attempt.compareTo(newest) <= 0);
+    private FormatLevel level() {
+        return acceptors.ownerLookup().level();
     }
 
     private boolean hasLevelTwo() {
-        return acceptors.ownerLookup().level().has(FormatLevel.TWO);
+        return level().has(FormatLevel.TWO);
     }
 
-    private static boolean isRemembered(Round round) {
-        return round.answers(Promised.class).values().stream().anyMatch(Promised::knowsWrite);
-    }
-
-    private static RegisterValue currentOf(Round round) {
-        Ballot newest = Ballot.ZERO;
-        RegisterValue current = RegisterValue.NONE;
-        long fence = 0;
-        for (Promised promise : round.answers(Promised.class).values()) {
-            fence = Math.max(fence, promise.fence());
-            if (promise.accepted().compareTo(newest) > 0) {
-                newest = promise.accepted();
-                current = RegisterValue.decode(promise.value());
-            }
-        }
-        return current.fenced(fence);
-    }
-
-    private Fate fate(RegisterValue current, Round round) {
-        if (current.id().equals(task.write())) {
-            return Fate.CURRENT;
-        } else if (current.descendsFrom(task.write())) {
-            return Fate.SUPERSEDED;
-        } else if (current.namesAllSince(lowestBallotTime())) {
-            return Fate.NEVER;
-        } else if (current.namesAllSince(neverBefore) && !isForgotten(current.forgottenUpTo())) {
-            return Fate.NEVER;
-        }
-        // A write that has happened was accepted by a majority, itself or in the ancestors of a later value.
-        Map<NodeId, Promised> promises = round.answers(Promised.class);
-        boolean possible = round.ownerSets().isMajorityOfAny(owner -> {
-            Promised promise = promises.get(owner);
-            return promise == null || mayKnow(promise);
-        });
-        return possible || isForgotten(current.forgottenUpTo()) ? Fate.PERHAPS : Fate.NEVER;
-    }
-
-    private boolean mayKnow(Promised promise) {
-        return promise.knowsWrite() || isForgotten(promise.forgottenUpTo());
-    }
-
-    /**
-     * Whether this write can be among those that were forgotten. Their {@link RegisterValue.PastWrite#latestTime} is not below
-     * the first ballot they were sent with, nor below the time in their ids.
-     */
-    private boolean isForgotten(long forgottenUpTo) {
-        return forgottenUpTo > 0 && forgottenUpTo >= firstSent();
-    }
-
-    private static boolean isAgreed(Round round) {
-        Map<NodeId, Promised> promises = round.answers(Promised.class);
-        Ballot newest = newestOf(round);
-        return round.ownerSets().isMajority(owner -> {
-            Promised promise = promises.get(owner);
-            return promise != null && promise.voted() && promise.accepted().equals(newest);
-        });
-    }
-
-    private void decide(Round round, Ballot ballot, RegisterValue current) {
+    /** @param certain whether the current value is chosen, and no attempt of this write can surface. It need not be finished then */
+    private void decide(Round round, Ballot ballot, RegisterValue current, boolean certain) {
         Change change = apply(current, ballot);
         ChangeFunction.Decision decision = change.decision();
-        // A value on which a majority agrees is chosen and need not be finished. The exception is an earlier attempt of
-        // this write that may still surface. Only a newer ballot at a majority rules that out.
-        boolean certain = isAgreed(round) && (!mayHaveBeenAccepted() || (!repeated && isSettled(round)));
         if (decision instanceof ChangeFunction.Write && current.time() >= ballot.time()) {
             // Two nodes wrote in the same tick. Another ballot keeps the order of versions strict.
             clock.observe(current.time());
@@ -489,7 +361,7 @@ final class RegisterWrite {
                 acceptAgain(round, ballot, current, false, won -> result.complete(refused));
             }
         } else if (certain) {
-            done(current, newestOf(round), round, false);
+            done(current, Promises.of(round).newest(), round, false);
         } else {
             finish(round, ballot, current, false);
         }
@@ -530,11 +402,7 @@ final class RegisterWrite {
             }
             done(value, ballot, round, false);
         };
-        Round round = accept(ownerSets, ballot, next, value, task.requireAll(), won, decided -> {
-            chosen |= decided.won();
-            lost.accept(decided);
-        });
-        sent.put(round, ballot);
+        sent.put(accept(ownerSets, ballot, next, value, task.requireAll(), won, lost), ballot);
     }
 
     /**
@@ -578,36 +446,30 @@ final class RegisterWrite {
         return round;
     }
 
-    private static Ballot newestOf(Round round) {
-        return round.answers(Promised.class).values().stream()
-                .map(Promised::accepted)
-                .max(Ballot::compareTo)
-                .orElse(Ballot.ZERO);
-    }
-
     private void done(RegisterValue value, Ballot ballot, Round round, boolean superseded) {
         result.complete(
                 new ChangeResult.Done(value, ballot, superseded, round.acked(), round.unacked(), round.missing()));
     }
 
-    /** Since when an owner may have accepted this write. Of attempts through other nodes, only the id tells the time. */
-    private long firstSent() {
-        long earlier = repeated ? timeOfId() : doubtSince;
-        if (sent.isEmpty()) {
-            return earlier;
-        }
-        sent.entrySet().removeIf(round -> round.getKey().excludes(round.getValue()));
-        return sent.values().stream().map(Ballot::time).reduce(earlier, Math::min);
-    }
-
-    /** The lowest ballot time under which an owner may have accepted this write. The time in its id can be ahead of that. */
-    private long lowestBallotTime() {
-        long first = firstSent();
-        return repeated ? Math.max(0, first - HybridClock.stamp(MOST_AHEAD.toMillis())) : first;
+    /** The rules with what is known now. An owner that answers late can still prove that an attempt has come to nothing. */
+    private AtMostOnce rules() {
+        List<AtMostOnce.Attempt> open = new ArrayList<>(0);
+        sent.forEach((round, ballot) -> {
+            if (!round.excludes(ballot)) {
+                open.add(new AtMostOnce.Attempt(ballot, round.ownerSets(), round.won(), round.newestOfMajority()));
+            }
+        });
+        AtMostOnce.Write write = new AtMostOnce.Write(
+                task.write(),
+                timeOf(task.write()),
+                unconditional,
+                task.mayHaveBeenSent(),
+                task.route().isWithdrawn());
+        return new AtMostOnce(write, open, sends, findings);
     }
 
     private boolean mayHaveBeenAccepted() {
-        return firstSent() != NEVER;
+        return rules().mayHaveBeenAccepted();
     }
 
     private void retryNow(String problem) {
@@ -641,8 +503,9 @@ final class RegisterWrite {
 
     private void fail(String problem) {
         String reason = task.describe() + ": " + problem + (attempts > 0 ? ". Attempts: " + attempts : "");
-        String outlook =
-                chosen ? "A majority of the owners has it, but not all. It stays unless it is overwritten" : MAY_APPEAR;
+        String outlook = rules().isChosen()
+                ? "A majority of the owners has it, but not all. It stays unless it is overwritten"
+                : MAY_APPEAR;
         result.complete(
                 mayHaveBeenAccepted()
                         ? new ChangeResult.Indeterminate(reason + ". " + outlook)

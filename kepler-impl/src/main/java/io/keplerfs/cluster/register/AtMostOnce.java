@@ -1,0 +1,200 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.RegisterAnswer.Promised;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Decides whether a write has happened already: its attempts and the promises of a majority go in, and a verdict comes out. It has no
+ * clock, network or thread. See docs/internals/protocol.md#at-most-once.
+ *
+ * @param attempts the accepts of this node that an owner may have taken
+ * @param sends number of all its accepts, also of those that can never be chosen
+ */
+record AtMostOnce(Write write, List<Attempt> attempts, int sends, Findings findings) {
+    static final long NEVER = Long.MAX_VALUE;
+    /** How far the time in an id can be ahead, because the clock of its maker was wrong. */
+    static final Duration MOST_AHEAD = Duration.ofDays(1);
+
+    /**
+     * @param timeOfId when the id was made, 0 if it does not tell
+     * @param unconditional whether the write depended on no value when it began
+     * @param isRetry whether the caller says that this or another node may have tried it before
+     * @param withdrawn see {@link WriteRoute#withdrawn}
+     */
+    record Write(VersionId id, long timeOfId, boolean unconditional, boolean isRetry, boolean withdrawn) {}
+
+    /**
+     * @param chosen whether a majority has accepted it
+     * @param newestOfMajority see {@link Round#newestOfMajority}
+     */
+    record Attempt(Ballot ballot, OwnerSets owners, boolean chosen, long newestOfMajority) {}
+
+    /**
+     * What earlier prepare rounds have shown.
+     *
+     * @param repeated whether a repetition of the write has arrived before it
+     * @param newestBefore no write that had happened when this one began has a later time
+     * @param neverBefore the write has not happened under a ballot below this time
+     * @param doubtSince takes the place of attempts that can never be chosen, because a repetition through another node still can
+     */
+    record Findings(boolean repeated, long newestBefore, long neverBefore, long doubtSince) {
+        static final Findings NONE = new Findings(false, NEVER, 0, NEVER);
+    }
+
+    enum Verdict {
+        /** No owner can have accepted the write. */
+        NEW,
+        /** It seemed new, but an owner remembers it. The next round asks as a retry does. */
+        REPEATED,
+        /** Rules a, b and e. */
+        HAPPENED,
+        /** Rule c. */
+        UNKNOWN,
+        /** Rule d, while an earlier attempt may still surface. */
+        NOT_YET,
+        /** Rule d, and the earlier attempts are over for good. */
+        OVER
+    }
+
+    record Step(Verdict verdict, Fate fate, Findings findings) {}
+
+    /**
+     * @param current the value that the promises tell
+     * @param ballot the ballot that they promise
+     * @param isNew whether nobody can have repeated the write before that ballot
+     */
+    Step judge(Promises promises, RegisterValue current, Ballot ballot, boolean isNew, FormatLevel level) {
+        Fate fate = fate(promises, current);
+        Verdict verdict =
+                mayHaveBeenAccepted() ? ofRetry(fate, promises, current, level) : ofFirstAttempt(promises, isNew);
+        boolean neverHappened = (verdict == Verdict.NOT_YET || verdict == Verdict.OVER) && !isRepeated();
+        return new Step(
+                verdict,
+                fate,
+                new Findings(
+                        findings.repeated || verdict == Verdict.REPEATED,
+                        verdict == Verdict.REPEATED
+                                ? findings.newestBefore
+                                : Math.min(findings.newestBefore, current.time()),
+                        neverHappened ? ballot.time() : findings.neverBefore,
+                        verdict == Verdict.OVER ? ballot.time() : findings.doubtSince));
+    }
+
+    private Verdict ofFirstAttempt(Promises promises, boolean isNew) {
+        boolean isRemembered = promises.answers().values().stream().anyMatch(Promised::knowsWrite);
+        boolean knowsItsAttempts = write.withdrawn && isNew;
+        return isRemembered && !knowsItsAttempts ? Verdict.REPEATED : Verdict.NEW;
+    }
+
+    private Verdict ofRetry(Fate fate, Promises promises, RegisterValue current, FormatLevel level) {
+        if (isChosen() || fate == Fate.CURRENT || fate == Fate.SUPERSEDED) {
+            return Verdict.HAPPENED;
+        } else if (fate == Fate.PERHAPS) {
+            return isOverwritten(promises, current) ? Verdict.HAPPENED : Verdict.UNKNOWN;
+        }
+        return !isRepeated() && isSettled(promises, level) ? Verdict.OVER : Verdict.NOT_YET;
+    }
+
+    /** Rules a to d. */
+    Fate fate(Promises promises, RegisterValue current) {
+        if (current.id().equals(write.id)) {
+            return Fate.CURRENT;
+        } else if (current.descendsFrom(write.id)) {
+            return Fate.SUPERSEDED;
+        } else if (current.namesAllSince(lowestBallotTime())) {
+            return Fate.NEVER;
+        } else if (isForgotten(current.forgottenUpTo())) {
+            return Fate.PERHAPS;
+        }
+        // A write that has happened was accepted by a majority, itself or in the ancestors of a later value.
+        boolean possible = promises.owners()
+                .isMajorityOfAny(promises.told(promise -> !mayKnow(promise)).negate());
+        return possible && !current.namesAllSince(findings.neverBefore) ? Fate.PERHAPS : Fate.NEVER;
+    }
+
+    /**
+     * Rule e. Whether an unconditional write has happened since this one began, which is unconditional too. If this one never was
+     * current, it counts as the write just before that one, and nobody can tell the difference. The owners that have answered must be
+     * enough for the doubt, so that a later retry does not take the write for a new one.
+     */
+    private boolean isOverwritten(Promises promises, RegisterValue current) {
+        boolean mayBeKnown =
+                isForgotten(current.forgottenUpTo()) || promises.owners().isMajorityOfAny(promises.told(this::mayKnow));
+        return write.unconditional && !write.isRetry && mayBeKnown && current.overwrittenAt() > newestBefore(promises);
+    }
+
+    private long newestBefore(Promises promises) {
+        return attempts.stream()
+                .map(attempt -> Math.max(
+                        attempt.ballot.time(),
+                        isOnlyAttemptOnMajority(attempt, promises) ? 0 : attempt.newestOfMajority))
+                .reduce(findings.newestBefore, Math::min);
+    }
+
+    /**
+     * Whether a majority remembers the write although it was sent once. They have accepted that ballot, or a proposer has found it to
+     * be the highest of a majority. So it is above all that had happened before.
+     */
+    private boolean isOnlyAttemptOnMajority(Attempt attempt, Promises promises) {
+        return sends == 1
+                && !isRepeated()
+                && !write.withdrawn
+                && attempt.owners.equals(promises.owners())
+                && promises.owners().sets().size() == 1
+                && promises.owners().isMajority(promises.told(Promised::knowsWrite));
+    }
+
+    /** Whether a majority agrees on a ballot that is not below any attempt of this write. Then no attempt can surface any more. */
+    boolean isSettled(Promises promises, FormatLevel level) {
+        Ballot newest = promises.newest();
+        return level.has(FormatLevel.TWO)
+                && !write.isRetry
+                && promises.agree()
+                && attempts.stream().allMatch(attempt -> attempt.ballot.compareTo(newest) <= 0);
+    }
+
+    boolean isChosen() {
+        return attempts.stream().anyMatch(Attempt::chosen);
+    }
+
+    boolean mayHaveBeenAccepted() {
+        return !attempts.isEmpty() || isRepeated() || findings.doubtSince != NEVER;
+    }
+
+    private boolean isRepeated() {
+        return write.isRetry || findings.repeated;
+    }
+
+    private boolean mayKnow(Promised promise) {
+        return promise.knowsWrite() || isForgotten(promise.forgottenUpTo());
+    }
+
+    /**
+     * Whether this write can be among those that were forgotten. Their {@link RegisterValue.PastWrite#latestTime} is not below
+     * the first ballot they were sent with, nor below the time in their ids.
+     */
+    private boolean isForgotten(long forgottenUpTo) {
+        return forgottenUpTo > 0 && forgottenUpTo >= firstSent();
+    }
+
+    /** Since when an owner may have accepted this write. Of attempts through other nodes, only the id tells the time. */
+    private long firstSent() {
+        long first = isRepeated() ? write.timeOfId : findings.doubtSince;
+        for (Attempt attempt : attempts) {
+            first = Math.min(first, attempt.ballot.time());
+        }
+        return first;
+    }
+
+    /** The lowest ballot time under which an owner may have accepted this write. The time in its id can be ahead of that. */
+    private long lowestBallotTime() {
+        return isRepeated() ? Math.max(0, firstSent() - HybridClock.stamp(MOST_AHEAD.toMillis())) : firstSent();
+    }
+}
