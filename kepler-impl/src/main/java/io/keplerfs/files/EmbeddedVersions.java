@@ -8,7 +8,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -17,6 +16,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.HistoryEdit;
 import io.keplerfs.files.commit.Holds;
@@ -24,7 +24,6 @@ import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.NameRules;
@@ -134,12 +133,11 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
         /** A version that is still there was not removed. But another one may have become the unversioned one. */
         @Override
-        public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
-                throws KeplerException {
+        public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
             if (name.equals(VersionId.NONE) && history.hasUnversioned()) {
-                throw doubt;
+                return Optional.empty();
             }
-            return history.find(name).isPresent() ? apply(current, history) : history;
+            return Optional.of(history.find(name).isPresent() ? apply(current, history) : history);
         }
 
         @Override
@@ -185,12 +183,10 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         }
 
         @Override
-        public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
-                throws KeplerException {
+        public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
             return history.find(seen.version())
                     .filter(found -> found.manifest().notes().equals(notes))
-                    .map(done -> history)
-                    .orElseThrow(() -> doubt);
+                    .map(done -> history);
         }
 
         @Override

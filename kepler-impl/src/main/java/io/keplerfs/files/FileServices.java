@@ -8,6 +8,7 @@ import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.commit.BucketChanges;
 import io.keplerfs.files.commit.BucketRemoval;
+import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.content.PartLists;
@@ -124,14 +125,14 @@ public final class FileServices {
                 node, clock, conflicts, seen, histories, new FastWriteTarget(node, buckets, formerBuckets));
         formerClusterFiles = new FormerClusterFiles(node, clock, committer, fastWrites, formerBuckets);
 
-        WriteForwarder forwarder = new WriteForwarder(node, clock, buckets, historyWriter);
-        forwarder.start();
+        WriteForwarder forwarder = new WriteForwarder(node, clock);
+        forwarder.start(write -> new FileCommit(buckets, historyWriter, write).runForwarded());
         UsageStore usageStore = new UsageStore(registerReader, buckets, versions, committer);
         UsageCounter counter = new UsageCounter(lister, usageStore);
         quotas = new QuotaGuard(loop, buckets, versions, usageStore, counter);
         usage = new UsageReports(lister, usageStore, counter, quotas);
-        FileCommitter files =
-                new FileCommitter(loop, views, node.rpc().self(), buckets, bucketRemoval, forwarder, fastWrites);
+        FileCommitter files = new FileCommitter(
+                loop, views, node.rpc().self(), buckets, bucketRemoval, historyWriter, forwarder, fastWrites);
         RoomCheck room = new RoomCheck(node.store(), views, node.rpc());
         chunkedPut = new ChunkedPut(loop, workers.hashing(), registers, versions, uploads, files, quotas);
         InlineFiles inline = new InlineFiles(

@@ -8,7 +8,7 @@
  * <pre>
  * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)
  *   chunks     → ChunkedPut.run (the stages in order) → RunningUploads.begin → StreamChunker → Upload → ChunkWriter (package replication)
- *   commit     → FileCommitter → WriteForwarder (picks the node) → HistoryWriter → HistoryCommit (applies NewVersion)
+ *   commit     → FileCommitter → FileCommit (lists the stages) → WriteForwarder, or HistoryCommit (applies NewVersion)
  *              → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
  *

@@ -6,6 +6,7 @@ import static io.keplerfs.sim.SimCluster.id;
 import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
@@ -81,10 +82,14 @@ class ManyWritersScenarioTest {
                 : (kind == MessageKind.ACCEPT ? 30 : 0));
         ChangeFunction put = ChangeFunction.overwriteWith(new byte[1]);
         CompletableFuture<ChangeResult> write = cluster.at(4)
-                .change(KEY, version(2), false, put, false, BallotWindow.ANY, SimClient.givingWay(), TIMEOUT);
+                .change(
+                        KEY,
+                        version(2),
+                        put,
+                        Terms.quorum(BallotWindow.ANY, TIMEOUT).then(false, SimClient.givingWay(), TIMEOUT));
         cluster.pass(Duration.ofMillis(5));
         assertThat(cluster.swap(5, 99, 3)).isInstanceOf(ChangeResult.Refused.class);
-        boolean gaveWay = cluster.await(write) instanceof ChangeResult.Unavailable;
+        boolean gaveWay = cluster.await(write) instanceof ChangeResult.Forward;
 
         cluster.network.courier((from, to, kind) -> to.equals(id(3)) ? Courier.LOST : 0);
         return gaveWay && cluster.read(5).id().equals(version(2));

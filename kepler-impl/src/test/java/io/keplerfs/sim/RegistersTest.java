@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.OwnerSets;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -644,8 +644,8 @@ class RegistersTest {
 
         ChangeFunction change = current -> SimCluster.written(2);
         BallotWindow window = BallotWindow.from(begin);
-        assertThat(roundTrips(() -> assertThat(cluster.await(cluster.at(4)
-                                .change(KEY, version(2), false, change, false, window, Patience.ENDLESS, TIMEOUT)))
+        assertThat(roundTrips(() -> assertThat(cluster.await(
+                                cluster.at(4).change(KEY, version(2), change, Terms.quorum(window, TIMEOUT))))
                         .isInstanceOf(Done.class)))
                 .isEqualTo(2);
         assertThat(cluster.read(1).time()).isGreaterThanOrEqualTo(begin);
@@ -660,12 +660,8 @@ class RegistersTest {
                                 .change(
                                         KEY,
                                         version(2),
-                                        false,
                                         current -> SimCluster.written(2),
-                                        false,
-                                        window,
-                                        Patience.ENDLESS,
-                                        TIMEOUT)))
+                                        Terms.quorum(window, TIMEOUT))))
                         .isInstanceOf(Unavailable.class)))
                 .isZero();
         assertThat(cluster.read(1).id()).isEqualTo(version(1));

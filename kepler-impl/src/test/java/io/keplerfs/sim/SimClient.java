@@ -4,6 +4,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.WriteRoute;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -19,6 +20,7 @@ import io.keplerfs.values.VersionId;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -185,9 +187,10 @@ final class SimClient {
         ChangeFunction change = crowds && call.kind != Kind.SWAP ? likelyToWrite(change(call)) : change(call);
         boolean all = random.nextInt(8) == 0;
         long tried = loop.nowNanos();
-        Patience patience = crowds && random.nextInt(3) == 0 ? givingWay() : Patience.ENDLESS;
+        WriteRoute route = crowds && random.nextInt(3) == 0 ? givingWay() : WriteRoute.HERE;
+        Terms terms = new Terms(again, all, BallotWindow.ANY, Patience.ENDLESS, route, timeout);
         Function<Registers, CompletableFuture<ChangeResult>> write =
-                registers -> registers.change(key, call.id, again, change, all, BallotWindow.ANY, patience, timeout);
+                registers -> registers.change(key, call.id, change, terms);
         onNode(write, outcome -> {
             take(call, outcome, tried);
             int choice = triesAgain ? random.nextInt(3) : 2;
@@ -220,21 +223,21 @@ final class SimClient {
         };
     }
 
-    static Patience givingWay() {
+    static WriteRoute givingWay() {
         WriteRoute.Rivals rivals = new WriteRoute.Rivals() {
             private boolean met;
 
             @Override
-            public void met() {
+            public void met(RegisterKey key) {
                 met = true;
             }
 
             @Override
-            public boolean isBetterElsewhere() {
+            public boolean isBetterElsewhere(RegisterKey key) {
                 return met;
             }
         };
-        return new WriteRoute(Patience.ENDLESS, rivals, false);
+        return new WriteRoute(Optional.of(rivals), false);
     }
 
     private ChangeFunction change(Call call) {
@@ -275,7 +278,7 @@ final class SimClient {
             if (!rightly) {
                 history.violation("refused without a reason: " + call);
             }
-        } else if (outcome instanceof ChangeResult.Unavailable) {
+        } else if (outcome instanceof ChangeResult.Unavailable || outcome instanceof ChangeResult.Forward) {
             call.end(Result.NOTHING_HAPPENED, loop.nowNanos());
         }
     }

@@ -113,7 +113,8 @@ final class RegisterWrite {
         } else if (!mayHaveBeenAccepted()) {
             findings = AtMostOnce.Findings.NONE;
             if (task.isBetterElsewhere()) {
-                fail("other nodes write the key too");
+                result.complete(new ChangeResult.Forward(
+                        task.earlier().isEmpty() && task.terms().route().withdrawn()));
                 return;
             }
         }
@@ -196,7 +197,7 @@ final class RegisterWrite {
             base = base.successor(earlier.write(), ballot.time(), write);
         }
         ChangeFunction.Decision last = task.change().apply(base);
-        boolean allWait = !acceptors.isOver(task.soonestDeadline());
+        boolean allWait = !task.any(each -> acceptors.isOver(each.deadline()));
         return last instanceof ChangeFunction.Write && isNew(ballot) && allWait ? new Change(base, last) : apart;
     }
 
@@ -327,9 +328,7 @@ final class RegisterWrite {
         sent.clear();
         bases.clear();
         if (task.isBetterElsewhere() && isYoungerThan(Registers.NEW.dividedBy(2), ballot)) {
-            findings = AtMostOnce.Findings.NONE;
-            task.withdraw();
-            retryNow(round.toString());
+            result.complete(new ChangeResult.Forward(true));
         } else {
             decide(round, ballot, current, true);
         }
@@ -353,8 +352,8 @@ final class RegisterWrite {
             retryNow("another node wrote a version in the same tick");
         } else if (decision instanceof ChangeFunction.Write write) {
             send(round.ownerSets(), ballot, successor(change.base(), ballot, write), this::retryLater);
-        } else if (decision instanceof ChangeFunction.Refuse refuse) {
-            ChangeResult refused = new ChangeResult.Refused(refuse.reason(), current);
+        } else if (decision instanceof ChangeFunction.Decline decline) {
+            ChangeResult refused = decline.resultOn(current);
             if (certain) {
                 result.complete(refused);
             } else {
@@ -464,7 +463,7 @@ final class RegisterWrite {
                 timeOf(task.write()),
                 unconditional,
                 task.mayHaveBeenSent(),
-                task.route().isWithdrawn());
+                task.terms().route().withdrawn());
         return new AtMostOnce(write, open, sends, findings);
     }
 

@@ -79,55 +79,25 @@ public final class Registers {
      * Changes a register at most once. Nothing is sent if too few owners can be reached.
      *
      * @param id names this write and no other
-     * @param mayHaveBeenSent whether this write may have been tried before, by a caller that got an indeterminate
-     *     result or by a coordinator that crashed. If so, the call first finds out whether it happened
-     * @param requireAll whether every owner must have the write on disk. If only a majority has it by the deadline, the
-     *     result is indeterminate
      */
-    public CompletableFuture<ChangeResult> change(
-            RegisterKey key,
-            VersionId id,
-            boolean mayHaveBeenSent,
-            ChangeFunction change,
-            boolean requireAll,
-            Duration timeout) {
-        return change(key, id, mayHaveBeenSent, change, requireAll, BallotWindow.ANY, Patience.ENDLESS, timeout);
+    public CompletableFuture<ChangeResult> change(RegisterKey key, VersionId id, ChangeFunction change, Terms terms) {
+        WriteTask task = new WriteTask(key, id, change, terms, false, acceptors.deadline(terms.timeout()), List.of());
+        return onLoop(() -> inTurn(task));
     }
 
-    /**
-     * Changes a register at most once, with ballots of this window only.
-     *
-     * @param window {@link BallotWindow#below} for a write that other nodes may declare dead. Once a node has resolved
-     *     the write above the window, it can never happen
-     * @param patience of the caller. The write ends early when it is over
-     */
+    /** The same with any ballots, for a caller that waits until the timeout. */
     public CompletableFuture<ChangeResult> change(
-            RegisterKey key,
-            VersionId id,
-            boolean mayHaveBeenSent,
-            ChangeFunction change,
-            boolean requireAll,
-            BallotWindow window,
-            Patience patience,
-            Duration timeout) {
-        WriteTask task = new WriteTask(
-                key, id, mayHaveBeenSent, change, requireAll, false, window, patience, acceptors.deadline(timeout));
-        return onLoop(() -> inTurn(task));
+            RegisterKey key, VersionId id, boolean isRetry, ChangeFunction change, boolean all, Duration timeout) {
+        return change(
+                key, id, change, new Terms(isRetry, all, BallotWindow.ANY, Patience.ENDLESS, WriteRoute.HERE, timeout));
     }
 
     /**
      * Repeats a write that may have been sent. If the owners cannot tell whether it has happened, the change decides by the
      * current value, which may have replaced it.
      */
-    public CompletableFuture<ChangeResult> repeat(
-            RegisterKey key,
-            VersionId id,
-            ChangeFunction change,
-            BallotWindow window,
-            Patience patience,
-            Duration timeout) {
-        WriteTask task =
-                new WriteTask(key, id, true, change, false, true, window, patience, acceptors.deadline(timeout));
+    public CompletableFuture<ChangeResult> repeat(RegisterKey key, VersionId id, ChangeFunction change, Terms terms) {
+        WriteTask task = new WriteTask(key, id, change, terms, true, acceptors.deadline(terms.timeout()), List.of());
         return onLoop(() -> inTurn(task));
     }
 
@@ -177,8 +147,8 @@ public final class Registers {
     }
 
     private CompletableFuture<ReadResult> readInRounds(RegisterKey key, boolean onlySummary, long deadline) {
-        RegisterWrite finisher = propose(new WriteTask(
-                key, VersionId.NONE, false, KEEP, false, false, BallotWindow.ANY, Patience.ENDLESS, deadline));
+        Terms terms = Terms.quorum(BallotWindow.ANY, Duration.ofNanos(deadline - loop.nanoTime()));
+        RegisterWrite finisher = propose(new WriteTask(key, VersionId.NONE, KEEP, terms, false, deadline, List.of()));
         return onLoop(new RegisterRead(acceptors, fastest, finisher, onlySummary)::start);
     }
 
@@ -344,7 +314,7 @@ public final class Registers {
 
     private RegisterWrite rewrite(RegisterKey key, VersionId write, BallotWindow window, Duration timeout) {
         return propose(new WriteTask(
-                key, write, true, KEEP, false, true, window, Patience.ENDLESS, acceptors.deadline(timeout)));
+                key, write, KEEP, Terms.quorum(window, timeout), true, acceptors.deadline(timeout), List.of()));
     }
 
     private RegisterWrite propose(WriteTask task) {

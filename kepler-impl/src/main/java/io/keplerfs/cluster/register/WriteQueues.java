@@ -153,7 +153,8 @@ final class WriteQueues {
                 withoutExpiry(write).result.complete(i == writes.size() - 1 ? done : done.asSuperseded());
             } else if (!write.result.isDone()) {
                 boolean inDoubt = result == null || result instanceof ChangeResult.Indeterminate;
-                write.task = inDoubt ? write.task.asRetry() : write.task;
+                boolean withdrawn = result instanceof ChangeResult.Forward forward && forward.withdrawn();
+                write.task = write.task.again(inDoubt, withdrawn);
                 write.goesAlone = true;
                 enter(write, true);
             }
@@ -204,6 +205,6 @@ final class WriteQueues {
                 && Math.abs(now - task.write().notBeforeMillis().orElse(0)) < Registers.NEW.toMillis()
                 && window.fromTime() <= HybridClock.stamp(now)
                 && window.belowTime() > HybridClock.stamp(now + LEAST_WINDOW.toMillis())
-                && !task.route().isOver();
+                && !task.isGivenUp();
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.cluster.register;
 
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -13,82 +12,51 @@ import java.util.function.Predicate;
 /**
  * The change that a {@link RegisterWrite} performs.
  *
- * @param mayHaveBeenSent whether this or another node may have tried the same write before
- * @param requireAll whether every owner must accept it, not only a majority
  * @param goesOnInDoubt whether to apply the change if the owners cannot tell whether the write has happened. The result is
  *     indeterminate otherwise
- * @param window ballots that may be used
- * @param route has the patience of the caller. When it is over, no attempt begins and the write is not sent
  * @param deadline on the nanosecond clock of the loop
- * @param soonestDeadline of this write and the earlier ones. After it they are not sent together, because a caller has its answer
- * @param earlier writes that are applied first, in this order. All happen in one accept with this one, or none does
+ * @param combined the tasks that this one stands for, or none. All happen in one accept, or none does
  */
 record WriteTask(
         RegisterKey key,
         VersionId write,
-        boolean mayHaveBeenSent,
         ChangeFunction change,
-        boolean requireAll,
+        Terms terms,
         boolean goesOnInDoubt,
-        BallotWindow window,
-        WriteRoute route,
         long deadline,
-        long soonestDeadline,
-        List<WriteTask> earlier) {
-
-    WriteTask(
-            RegisterKey key,
-            VersionId write,
-            boolean mayHaveBeenSent,
-            ChangeFunction change,
-            boolean requireAll,
-            boolean goesOnInDoubt,
-            BallotWindow window,
-            Patience patience,
-            long deadline) {
-        this(
-                key,
-                write,
-                mayHaveBeenSent,
-                change,
-                requireAll,
-                goesOnInDoubt,
-                window,
-                WriteRoute.of(patience),
-                deadline,
-                deadline,
-                List.of());
-    }
-
-    /** Makes one task of several first attempts. It has the id of the last one. */
+        List<WriteTask> combined) {
+    /** Makes one task of several first attempts. It has the id of the last one, and the latest deadline. */
     static WriteTask combine(List<WriteTask> tasks) {
         WriteTask last = tasks.get(tasks.size() - 1);
-        List<WriteTask> earlier = tasks.subList(0, tasks.size() - 1);
-        BallotWindow window = last.window;
-        long deadline = last.deadline;
-        long soonest = last.deadline;
-        for (WriteTask task : earlier) {
-            window = window.and(task.window);
-            deadline = task.deadline - deadline > 0 ? task.deadline : deadline;
-            soonest = task.deadline - soonest < 0 ? task.deadline : soonest;
-        }
-        return new WriteTask(
-                last.key,
-                last.write,
-                false,
-                last.change,
-                last.requireAll,
-                false,
-                window,
-                last.route,
-                deadline,
-                soonest,
-                earlier);
+        long deadline = tasks.stream()
+                .map(WriteTask::deadline)
+                .reduce(last.deadline, (one, other) -> one - other > 0 ? one : other);
+        return new WriteTask(last.key, last.write, last.change, last.terms, false, deadline, tasks);
     }
 
-    WriteTask asRetry() {
-        return new WriteTask(
-                key, write, true, change, requireAll, goesOnInDoubt, window, route, deadline, soonestDeadline, earlier);
+    /** Writes that are applied first, in this order. */
+    List<WriteTask> earlier() {
+        return combined.isEmpty() ? combined : combined.subList(0, combined.size() - 1);
+    }
+
+    /** This task for another turn. */
+    WriteTask again(boolean inDoubt, boolean withdrawn) {
+        Terms next = terms.then(inDoubt, terms.route().withdrawnIf(withdrawn), terms.timeout());
+        return new WriteTask(key, write, change, next, goesOnInDoubt, deadline, combined);
+    }
+
+    boolean mayHaveBeenSent() {
+        return terms.isRetry() || goesOnInDoubt;
+    }
+
+    boolean requireAll() {
+        return terms.requireAll();
+    }
+
+    BallotWindow window() {
+        return combined.isEmpty()
+                ? terms.ballots()
+                : combined.stream().map(WriteTask::window).reduce(BallotWindow.ANY, BallotWindow::and);
     }
 
     boolean needsCurrent() {
@@ -97,34 +65,33 @@ record WriteTask(
 
     /** Whether no caller waits any more. */
     boolean isGivenUp() {
-        return !any(task -> !task.route.isOver());
+        return !any(task -> !task.terms.patience().isOver());
     }
 
     /** Completes with whether every caller still waits. */
     CompletableFuture<Boolean> confirm() {
-        CompletableFuture<Boolean> all = route.confirm();
-        for (WriteTask task : earlier) {
-            all = all.thenCombine(task.route.confirm(), Boolean::logicalAnd);
+        CompletableFuture<Boolean> all = terms.patience().confirm();
+        for (WriteTask task : earlier()) {
+            all = all.thenCombine(task.terms.patience().confirm(), Boolean::logicalAnd);
         }
         return all;
     }
 
     boolean isBetterElsewhere() {
-        return any(task -> task.route.rivals().isBetterElsewhere());
+        return any(task -> task.terms
+                .route()
+                .rivals()
+                .filter(rivals -> rivals.isBetterElsewhere(key))
+                .isPresent());
     }
 
     void metRival() {
-        route.rivals().met();
-        earlier.forEach(WriteTask::metRival);
-    }
-
-    void withdraw() {
-        route.withdraw();
-        earlier.forEach(WriteTask::withdraw);
+        terms.route().rivals().ifPresent(rivals -> rivals.met(key));
+        earlier().forEach(WriteTask::metRival);
     }
 
     boolean any(Predicate<WriteTask> test) {
-        return test.test(this) || (!earlier.isEmpty() && earlier.stream().anyMatch(test));
+        return combined.isEmpty() ? test.test(this) : combined.stream().anyMatch(test);
     }
 
     String describe() {

@@ -15,37 +15,24 @@ final class DeleteFindings {
     private final Map<VersionId, Boolean> byBase = new HashMap<>();
 
     private Optional<Boolean> existed = Optional.empty();
-    /** Another node may have made the attempt that happened, and has not told what it found. */
-    private boolean triedElsewhere;
 
     synchronized void attempted(RegisterValue base, boolean foundFile) {
         byBase.put(base.id(), foundFile);
         existed = Optional.of(foundFile);
     }
 
-    /** Takes the finding about the value that the delete has replaced, if the ancestors name that value. */
-    synchronized void committed(VersionId delete, RegisterValue current) {
+    /** The finding about the value that the delete has replaced, if the ancestors name that value. Otherwise the last one. */
+    synchronized Optional<Boolean> existed(VersionId delete, RegisterValue current, boolean triedElsewhere) {
         VersionId later = current.id();
         for (RegisterValue.PastWrite base : current.ancestors()) {
             if (later.equals(delete)) {
-                existed = Optional.ofNullable(byBase.get(base.id()));
-                return;
+                return Optional.ofNullable(byBase.get(base.id()));
             }
             later = base.id();
         }
-        if (later.equals(delete) && current.ancestors().size() < RegisterValue.MAX_ANCESTORS) {
-            existed = Optional.ofNullable(byBase.get(RegisterValue.NONE.id()));
-        } else if (triedElsewhere) {
-            existed = Optional.empty();
-        }
-    }
-
-    synchronized void toldByOtherNode(Optional<Boolean> foundFile) {
-        existed = foundFile;
-        triedElsewhere = foundFile.isEmpty();
-    }
-
-    synchronized Optional<Boolean> existed() {
-        return existed;
+        boolean isFirst = later.equals(delete) && current.ancestors().size() < RegisterValue.MAX_ANCESTORS;
+        return isFirst
+                ? Optional.ofNullable(byBase.get(RegisterValue.NONE.id()))
+                : existed.filter(last -> !triedElsewhere);
     }
 }

@@ -3,20 +3,16 @@ package io.keplerfs.files.commit;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.Durability;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
@@ -26,6 +22,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -60,11 +57,8 @@ final class HistoryCommit implements ChangeFunction {
 
     private volatile boolean hasClosedPages;
 
-    /** What follows the last refusal: the outcome for the caller, or the work that clears the way. */
-    private volatile Supplier<CompletableFuture<?>> afterRefusal = () -> completedFuture(null);
-
-    /** The outcome of an attempt that may have been committed. */
-    private volatile @Nullable IndeterminateException doubt;
+    /** The result of an attempt that may have been committed. Set before the next one begins. */
+    private volatile ChangeResult.@Nullable Indeterminate doubt;
 
     /** @param settlesDoubt whether to go on with {@link HistoryEdit#applyInDoubt} if the owners cannot tell what became of an attempt */
     HistoryCommit(
@@ -74,7 +68,7 @@ final class HistoryCommit implements ChangeFunction {
             HistoryEdit edit,
             Terms terms,
             boolean settlesDoubt) {
-        this.settlesDoubt = settlesDoubt && terms.durability() == Durability.QUORUM;
+        this.settlesDoubt = settlesDoubt && !terms.requireAll();
         this.writer = writer;
         this.key = key;
         this.write = write;
@@ -83,29 +77,30 @@ final class HistoryCommit implements ChangeFunction {
         this.begunNanos = writer.loop.nanoTime();
     }
 
-    /** Fails with the public exception type of the outcome. */
-    CompletableFuture<ChangeResult.Done> run() {
-        return attempt().exceptionallyCompose(Futures.recover(IndeterminateException.class, first -> {
-            doubt = first;
-            return !settlesDoubt || left().isNegative()
-                    ? failedFuture(first)
-                    : attempt()
-                            .exceptionallyCompose(
-                                    Futures.recover(UnavailableException.class, still -> failedFuture(first)));
-        }));
+    /** Never completes with NeedsPreparation. */
+    CompletableFuture<ChangeResult> run() {
+        return attempt().thenCompose(first -> {
+            if (!(first instanceof ChangeResult.Indeterminate unknown) || !settlesDoubt || left().isNegative()) {
+                return completedFuture(first);
+            }
+            doubt = unknown;
+            return attempt().thenApply(second -> second.isUnavailable() ? first : second);
+        });
     }
 
-    private CompletableFuture<ChangeResult.Done> attempt() {
-        CompletableFuture<ChangeResult.Done> outcome = doubt == null
-                ? writer.committer.commit(key, write, this, terms)
-                : writer.committer.repeat(key, write, this, terms.ballots(), terms.patience(), left());
-        return outcome.exceptionallyCompose(Futures.recover(
-                PreconditionFailedException.class,
-                refused -> afterRefusal
-                        .get()
-                        .thenCompose(cleared -> left().isNegative()
-                                ? failedFuture(unavailable("other writers move them all the time", null))
-                                : attempt())));
+    private CompletableFuture<ChangeResult> attempt() {
+        CompletableFuture<ChangeResult> result = doubt == null
+                ? writer.committer.change(key, write, this, terms)
+                : writer.committer.repeat(key, write, this, terms.then(true, terms.route(), left()));
+        return result.thenCompose(ended -> ended instanceof ChangeResult.NeedsPreparation needs
+                ? attemptAfter(needs.work().get())
+                : completedFuture(ended));
+    }
+
+    private CompletableFuture<ChangeResult> attemptAfter(CompletableFuture<?> preparation) {
+        return ChangeResult.orRejected(preparation.thenCompose(cleared -> left().isNegative()
+                ? completedFuture(new ChangeResult.Unavailable(cannotRearrange("other writers move them all the time")))
+                : attempt()));
     }
 
     private Duration left() {
@@ -129,8 +124,7 @@ final class HistoryCommit implements ChangeFunction {
         History history = History.of(current);
         Optional<Supplier<CompletableFuture<?>>> preparation = edit.preparation(history);
         if (preparation.isPresent()) {
-            afterRefusal = preparation.get();
-            return new Refuse("the edit is not prepared");
+            return decline(new ChangeResult.NeedsPreparation(preparation.get()));
         }
         for (VersionId target : edit.targets(history)) {
             Optional<HistoryPage> closed = history.pages()
@@ -141,13 +135,12 @@ final class HistoryCommit implements ChangeFunction {
             }
         }
         try {
-            IndeterminateException earlier = doubt;
-            History next =
-                    earlier == null ? edit.apply(current, history) : edit.applyInDoubt(current, history, earlier);
-            return next == history ? new Keep() : decide(current, history, next);
+            Optional<History> edited =
+                    doubt == null ? Optional.of(edit.apply(current, history)) : edit.applyInDoubt(current, history);
+            return edited.map(next -> next == history ? new Keep() : decide(current, history, next))
+                    .orElseGet(() -> decline(Objects.requireNonNull(doubt)));
         } catch (KeplerException refusal) {
-            afterRefusal = () -> failedFuture(refusal);
-            return new Refuse(String.valueOf(refusal.getMessage()));
+            return decline(new ChangeResult.Rejected(refusal));
         }
     }
 
@@ -185,20 +178,21 @@ final class HistoryCommit implements ChangeFunction {
 
     /** This work changes no version. So the edit itself has not happened, however the work fails. */
     private Decision first(Supplier<CompletableFuture<?>> work) {
-        afterRefusal = () -> work.get().exceptionallyCompose(thrown -> {
+        return decline(new ChangeResult.NeedsPreparation(() -> work.get().exceptionallyCompose(thrown -> {
             Throwable failure = CompletionFailures.unwrap(thrown);
             return failedFuture(
                     failure instanceof UnavailableException || failure instanceof InvalidRequestException
                             ? failure
-                            : unavailable(String.valueOf(failure), failure));
-        });
-        return new Refuse("versions must move first");
+                            : new UnavailableException(cannotRearrange(String.valueOf(failure)), failure));
+        })));
     }
 
-    private UnavailableException unavailable(String why, @Nullable Throwable cause) {
-        return new UnavailableException(
-                "the older versions of " + ManifestCommitter.name(key) + " cannot be rearranged: " + why
-                        + ". Nothing was changed",
-                cause);
+    private static Decline decline(ChangeResult result) {
+        return current -> result;
+    }
+
+    private String cannotRearrange(String why) {
+        return "the older versions of " + ManifestCommitter.name(key) + " cannot be rearranged: " + why
+                + ". Nothing was changed";
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.files.commit;
 
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.History;
@@ -27,11 +26,10 @@ public interface HistoryEdit {
     /**
      * As {@link #apply}, if an earlier attempt may have been committed and the owners no longer remember it. The history often tells.
      *
-     * @throws IndeterminateException the doubt, if it does not
+     * @return empty if it does not
      */
-    default History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
-            throws KeplerException {
-        throw doubt;
+    default Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
+        return Optional.empty();
     }
 
     /** The {@linkplain io.keplerfs.files.format.StoredVersion#isNamed names} of the versions that this edit must see, if the key has them. */

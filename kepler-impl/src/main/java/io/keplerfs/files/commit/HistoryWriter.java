@@ -9,13 +9,13 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.UploadCommit;
 import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
@@ -66,27 +66,35 @@ public final class HistoryWriter {
     /** Commits at once. Fails with the public exception type of the outcome. */
     public CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        return new HistoryCommit(this, key, write, edit, terms, false).run();
+        return new HistoryCommit(this, key, write, edit, terms, false)
+                .run()
+                .thenCompose(result -> ManifestCommitter.require(key, write, result));
     }
 
     /** Commits after this node's earlier edits of the key. */
     public CompletableFuture<ChangeResult.Done> commitInTurn(
             RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
         return turns.take(
-                key,
-                terms.timeout(),
-                new HistoryCommit(this, key, write, edit, terms, true)::run,
-                done -> completedFuture(null));
+                        key,
+                        terms.timeout(),
+                        new HistoryCommit(this, key, write, edit, terms, true)::run,
+                        result -> completedFuture(null))
+                .thenCompose(result -> ManifestCommitter.require(key, write, result));
     }
 
     /**
      * Commits a put or a delete in its turn, and trims the register. A removal does not trim, because a caller that removes old versions
      * one by one would open each page again and again.
      */
-    public CompletableFuture<ChangeResult.Done> add(NewVersion edit, Terms terms) {
+    CompletableFuture<ChangeResult> add(NewVersion edit, Terms terms) {
         HistoryCommit commit = new HistoryCommit(this, edit.key, edit.id, edit, terms, true);
         return turns.take(
-                edit.key, terms.timeout(), commit::run, done -> trim(edit.key, done.value(), terms.timeout()));
+                edit.key,
+                terms.timeout(),
+                commit::run,
+                result -> result instanceof ChangeResult.Done done
+                        ? trim(edit.key, done.value(), terms.timeout())
+                        : completedFuture(null));
     }
 
     /** Moves older versions into pages if the register has too many. Never fails. */
@@ -160,8 +168,11 @@ public final class HistoryWriter {
 
     private CompletableFuture<ChangeResult.Done> commitPage(
             UploadCommit upload, RegisterKey key, HistoryPage page, HistoryEdit edit, Duration timeout) {
-        Function<VersionId, CompletableFuture<ChangeResult.Done>> commit = write ->
-                upload.run(write, page.manifest(), inTime -> commit(key, write, edit, Terms.quorum(inTime, timeout)));
+        Function<VersionId, CompletableFuture<ChangeResult.Done>> commit = write -> upload.run(
+                write,
+                page.manifest(),
+                inTime -> commit(key, write, edit, Terms.quorum(inTime, timeout)),
+                done -> done);
         return committer.newId().thenComposeAsync(commit, loop::execute);
     }
 

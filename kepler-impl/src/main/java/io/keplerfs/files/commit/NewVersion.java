@@ -1,10 +1,9 @@
 package io.keplerfs.files.commit;
 
 import io.keplerfs.BucketSettings.Versioning;
-import io.keplerfs.FileInfo;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
@@ -29,14 +28,14 @@ import java.util.function.Supplier;
  * delete   leaves a tombstone      adds a marker     replaces that version by a marker
  * </pre>
  */
-public final class NewVersion implements HistoryEdit {
+final class NewVersion implements HistoryEdit {
     private final BucketCatalog buckets;
     private final Loop loop;
     private final Holds holds;
-    public final RegisterKey key;
-    public final VersionId id;
-    final Manifest manifest;
-    final WriteCondition condition;
+    final RegisterKey key;
+    final VersionId id;
+    private final Manifest manifest;
+    private final WriteCondition condition;
     /** Until when an outdated record of the bucket counts, because no newer one could be read. */
     private volatile long excusedUntilNanos;
 
@@ -46,22 +45,15 @@ public final class NewVersion implements HistoryEdit {
     private volatile boolean versioned;
     private final DeleteFindings findings = new DeleteFindings();
 
-    /** @param manifest of a marker for a delete */
-    public NewVersion(
-            BucketCatalog buckets,
-            Loop loop,
-            RegisterKey key,
-            VersionId id,
-            Manifest manifest,
-            WriteCondition condition) {
+    NewVersion(BucketCatalog buckets, Loop loop, CommitRequest request) {
         this.buckets = buckets;
         this.loop = loop;
         this.excusedUntilNanos = loop.nanoTime();
+        this.key = request.key();
+        this.id = request.version();
+        this.manifest = request.manifest();
+        this.condition = request.condition();
         this.holds = new Holds(loop, key);
-        this.key = key;
-        this.id = id;
-        this.manifest = manifest;
-        this.condition = condition;
         this.versioned = buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
     }
 
@@ -140,12 +132,9 @@ public final class NewVersion implements HistoryEdit {
 
     /** A version that is missing has never been there, unless a version was removed since the first attempt. */
     @Override
-    public History applyInDoubt(RegisterValue current, History history, IndeterminateException doubt)
-            throws KeplerException {
-        if (history.find(id).isEmpty() && HistoryFormat.intactSince(current) > firstBaseTime.orElse(0)) {
-            throw doubt;
-        }
-        return apply(current, history);
+    public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
+        boolean tells = history.find(id).isPresent() || HistoryFormat.intactSince(current) <= firstBaseTime.orElse(0);
+        return tells ? Optional.of(apply(current, history)) : Optional.empty();
     }
 
     /** The history can prove that this node's record of the bucket is outdated. */
@@ -158,30 +147,9 @@ public final class NewVersion implements HistoryEdit {
         return manifest.content() instanceof Manifest.Marker;
     }
 
-    boolean isVersioned() {
-        return versioned;
-    }
-
-    /** Takes over what the node has found that committed the edit. */
-    void committedElsewhere(boolean asVersioned, Optional<Boolean> foundFile) {
-        versioned = asVersioned;
-        findings.toldByOtherNode(foundFile);
-    }
-
-    /** @param current the value of the register after the commit */
-    void committedHere(RegisterValue current) {
-        if (isDelete()) {
-            findings.committed(id, current);
-        }
-    }
-
-    /** Describes the version after its commit. */
-    public FileInfo info() {
-        return manifest.info(key, id, versioned);
-    }
-
-    /** Whether a delete has found a file. Empty if an attempt of another node was committed, and nobody has told its finding. */
-    public Optional<Boolean> existed() {
-        return findings.existed();
+    /** @param triedElsewhere whether another node may have made the attempt that happened, without telling what it found */
+    CommitOutcome.Committed committed(ChangeResult.Done done, boolean triedElsewhere) {
+        return new CommitOutcome.Committed(
+                done, versioned, isDelete() ? findings.existed(id, done.value(), triedElsewhere) : Optional.empty());
     }
 }

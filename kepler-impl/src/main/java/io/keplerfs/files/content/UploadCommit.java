@@ -42,8 +42,11 @@ public final class UploadCommit {
      *
      * @param commit writes the register, under one of these ballots
      */
-    public CompletableFuture<ChangeResult.Done> run(
-            VersionId version, Manifest manifest, Function<BallotWindow, CompletableFuture<ChangeResult.Done>> commit) {
+    public <T> CompletableFuture<T> run(
+            VersionId version,
+            Manifest manifest,
+            Function<BallotWindow, CompletableFuture<T>> commit,
+            Function<T, ChangeResult.Done> doneOf) {
         mayAppear = true;
         upload.hintLacking();
         return commit.apply(UploadIdGenerator.commitBallots(
@@ -51,9 +54,13 @@ public final class UploadCommit {
                 .exceptionallyCompose(
                         failure -> failedFuture(outcome(version, manifest, CompletionFailures.unwrap(failure))))
                 .thenCompose(done -> upload.awaitHints(manifest)
-                        .exceptionallyCompose(failure -> failedFuture(ManifestCommitter.notRecorded(version, failure)))
+                        .exceptionallyCompose(failure -> failedFuture(new IndeterminateException(
+                                ManifestCommitter.notRecorded(version, failure),
+                                version,
+                                CompletionFailures.unwrap(failure))))
                         .thenApplyAsync(hinted -> done, node.loop()::execute))
-                .whenComplete((done, failure) -> {
+                .whenComplete((committed, failure) -> {
+                    ChangeResult.Done done = committed == null ? null : doneOf.apply(committed);
                     if (done != null && Manifest.isOf(done.value(), manifest.upload())) {
                         node.chunkHandoff().references().confirm(manifest.upload(), upload.owners());
                     } else if (done != null && done.superseded()) {

@@ -2,16 +2,14 @@ package io.keplerfs.files.context;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.DeleteOptions;
-import io.keplerfs.Durability;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
@@ -35,37 +33,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public record ManifestCommitter(
         Views views, Registers registers, Rpc rpc, LocalDisk disk, ManifestCatchUp manifestCatchUp) {
 
-    /**
-     * What the caller asks of a commit.
-     *
-     * @param isRetry whether this or another node may have tried the same write before
-     */
-    public record Terms(
-            boolean isRetry, Durability durability, BallotWindow ballots, Patience patience, Duration timeout) {
-        /** For a first attempt that needs a majority. */
-        public static Terms quorum(BallotWindow ballots, Duration timeout) {
-            return new Terms(false, Durability.QUORUM, ballots, Patience.ENDLESS, timeout);
-        }
-
-        /** The same for a caller that may give up. */
-        public static Terms quorum(Patience patience, Duration timeout) {
-            return new Terms(false, Durability.QUORUM, BallotWindow.ANY, patience, timeout);
-        }
-
-        public static Terms of(PutOptions options, BallotWindow ballots, Patience patience) {
-            return new Terms(options.isRetry(), options.durability(), ballots, patience, options.timeout());
-        }
-
-        public static Terms of(DeleteOptions options, Patience patience) {
-            return new Terms(options.isRetry(), options.durability(), BallotWindow.ANY, patience, options.timeout());
-        }
-
-        /** The same terms for a further attempt. */
-        public Terms then(boolean mayHaveBeenSent, Patience next, Duration left) {
-            return new Terms(isRetry || mayHaveBeenSent, durability, ballots, next, left);
-        }
-    }
-
     public CompletableFuture<VersionId> newId() {
         return registers.newVersion();
     }
@@ -84,11 +51,15 @@ public record ManifestCommitter(
     /** Commits a change. Fails with the public exception type of the outcome. */
     public CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
-        boolean all = terms.durability == Durability.ALL;
-        return views.awaitOwnership(terms.timeout)
-                .thenCompose(ready -> registers.change(
-                        key, version, terms.isRetry, change, all, terms.ballots, terms.patience, terms.timeout))
-                .thenCompose(outcome -> finish(key, version, outcome));
+        return change(key, version, change, terms).thenCompose(result -> require(key, version, result));
+    }
+
+    /** Commits a change, and leaves it to the caller what a result other than Done means. */
+    public CompletableFuture<ChangeResult> change(
+            RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
+        return views.awaitOwnership(terms.timeout())
+                .thenCompose(ready -> registers.change(key, version, change, terms))
+                .thenCompose(result -> hinted(key, version, result));
     }
 
     /** The change that removes a record if there is one, and tells whether there was. */
@@ -102,33 +73,42 @@ public record ManifestCommitter(
     /** Commits a write that any number of nodes may have committed before, however long ago. The change must recognise that. */
     public CompletableFuture<ChangeResult.Done> repeat(
             RegisterKey key, VersionId version, ChangeFunction change, Duration timeout) {
-        return repeat(key, version, change, BallotWindow.ANY, Patience.ENDLESS, timeout);
+        return repeat(key, version, change, Terms.quorum(BallotWindow.ANY, timeout))
+                .thenCompose(result -> require(key, version, result));
     }
 
-    public CompletableFuture<ChangeResult.Done> repeat(
-            RegisterKey key,
-            VersionId version,
-            ChangeFunction change,
-            BallotWindow ballots,
-            Patience patience,
-            Duration timeout) {
-        return registers
-                .repeat(key, version, change, ballots, patience, timeout)
-                .thenCompose(outcome -> finish(key, version, outcome));
+    public CompletableFuture<ChangeResult> repeat(
+            RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
+        return registers.repeat(key, version, change, terms).thenCompose(result -> hinted(key, version, result));
     }
 
-    private CompletableFuture<ChangeResult.Done> finish(RegisterKey key, VersionId version, ChangeResult outcome) {
-        if (outcome instanceof ChangeResult.Done done) {
-            return hintMissing(key, done)
-                    .exceptionallyCompose(failure -> failedFuture(notRecorded(version, failure)))
-                    .thenApply(hinted -> done);
-        } else if (outcome instanceof ChangeResult.Refused refused) {
-            return failedFuture(refusal(key, refused.reason(), refused.current()));
-        } else if (outcome instanceof ChangeResult.Unavailable unavailable) {
-            return failedFuture(new UnavailableException(unavailable.reason()));
+    private CompletableFuture<ChangeResult> hinted(RegisterKey key, VersionId version, ChangeResult result) {
+        return result instanceof ChangeResult.Done done
+                ? hintMissing(key, done)
+                        .handle((hinted, failure) -> failure == null
+                                ? result
+                                : new ChangeResult.Indeterminate(notRecorded(version, failure)))
+                : CompletableFuture.completedFuture(result);
+    }
+
+    /** Fails with the public exception type of the result, unless that is Done. */
+    public static CompletableFuture<ChangeResult.Done> require(
+            RegisterKey key, VersionId version, ChangeResult result) {
+        return result instanceof ChangeResult.Done done
+                ? CompletableFuture.completedFuture(done)
+                : failedFuture(exceptionOf(key, version, result));
+    }
+
+    /** The one place where a result other than Done becomes a public exception. */
+    public static KeplerException exceptionOf(RegisterKey key, VersionId version, ChangeResult result) {
+        if (result instanceof ChangeResult.Rejected rejected) {
+            return rejected.error();
+        } else if (result instanceof ChangeResult.Refused refused) {
+            return refusal(key, refused.reason(), refused.current());
         }
-
-        return failedFuture(new IndeterminateException(outcome.reason(), version));
+        return result instanceof ChangeResult.Unavailable
+                ? new UnavailableException(result.reason())
+                : new IndeterminateException(result.reason(), version);
     }
 
     /** Owners that are down get a hint before the caller is told, slow ones only if they never answer. */
@@ -144,11 +124,10 @@ public record ManifestCommitter(
     }
 
     /** The write is committed, but on fewer owners than promised. The caller must take it neither for done nor for undone. */
-    public static IndeterminateException notRecorded(VersionId version, Throwable thrown) {
+    public static String notRecorded(VersionId version, Throwable thrown) {
         Throwable failure = Objects.requireNonNullElse(CompletionFailures.unwrap(thrown), thrown);
-        String problem = "version " + version + " is stored on a majority, but this node could not record which owners"
-                + " still lack it: " + failure.getMessage();
-        return new IndeterminateException(problem + ". Repeating it is safe", version, failure);
+        return "version " + version + " is stored on a majority, but this node could not record which owners"
+                + " still lack it: " + failure.getMessage() + ". Repeating it is safe";
     }
 
     /** Tells the stored fencing token too. Registers of reserved buckets have none. */

@@ -10,9 +10,9 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
@@ -405,13 +405,7 @@ public final class FastWrites {
         PendingWriteRow pending = attempt.pending();
         ChangeFunction change = current -> decide(attempt, kept, current);
         return node.registers()
-                .repeat(
-                        pending.key(),
-                        pending.id(),
-                        change,
-                        reupload.ballots(attempt.value()),
-                        Patience.ENDLESS,
-                        TIMEOUT);
+                .repeat(pending.key(), pending.id(), change, Terms.quorum(reupload.ballots(attempt.value()), TIMEOUT));
     }
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {

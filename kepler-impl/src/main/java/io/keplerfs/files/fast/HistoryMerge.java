@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ReadResult;
@@ -12,7 +13,6 @@ import io.keplerfs.files.commit.HistoryEdit;
 import io.keplerfs.files.commit.HistoryPaging;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteCondition;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;

@@ -16,14 +16,16 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.files.commit.NewVersion;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.files.commit.CommitOutcome;
+import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.content.UploadCommit;
 import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
@@ -165,16 +167,20 @@ public record ChunkedPut(
             Target target, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
         PutOptions options = target.options();
         Upload upload = commit.upload();
-        NewVersion put = committer.edit(target.register(), target.version(), manifest, WriteCondition.of(options));
-        return commit.run(
-                        put.id,
-                        manifest,
-                        inTime -> committer.commit(put, Terms.of(options, allowed.and(inTime), target.patience())))
-                .thenApply(done -> {
+        Function<BallotWindow, CommitRequest> request = inTime -> new CommitRequest(
+                target.register(),
+                target.version(),
+                manifest,
+                WriteCondition.of(options),
+                Terms.of(options, allowed.and(inTime), target.patience()));
+        return commit.run(target.version(), manifest, request.andThen(committer::commit), CommitOutcome.Committed::done)
+                .thenApply(put -> {
+                    ChangeResult.Done done = put.done();
                     int copies = Math.min(upload.fewestCopies(), done.acked().size());
                     Receipt receipt =
                             FileCommitter.receipt(options, done, copies, upload.owners(), upload.lackingOwners());
-                    return put.info().withReceipt(receipt);
+                    return manifest.info(target.register(), target.version(), put.versioned())
+                            .withReceipt(receipt);
                 });
     }
 

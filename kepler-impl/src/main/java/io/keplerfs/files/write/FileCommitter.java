@@ -16,11 +16,12 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.commit.BucketRemoval;
-import io.keplerfs.files.commit.NewVersion;
-import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.commit.CommitOutcome;
+import io.keplerfs.files.commit.CommitRequest;
+import io.keplerfs.files.commit.FileCommit;
+import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
@@ -45,6 +46,7 @@ public record FileCommitter(
         NodeId self,
         BucketCatalog buckets,
         BucketRemoval removal,
+        HistoryWriter history,
         WriteForwarder forwarder,
         FastWrites fastWrites) {
     /** Finds the register of a file. Fails if its bucket is missing, or takes no write of this durability. */
@@ -75,21 +77,13 @@ public record FileCommitter(
                         : completedFuture(record));
     }
 
-    NewVersion edit(RegisterKey register, VersionId version, Manifest manifest, WriteCondition condition) {
-        return new NewVersion(buckets, loop, register, version, manifest, condition);
-    }
-
-    /**
-     * Looks the bucket up again, because an upload can take hours. A pending fast write of this node that the commit overwrites must not
-     * become a conflict.
-     */
-    CompletableFuture<ChangeResult.Done> commit(NewVersion edit, Terms terms) {
-        return forwarder
-                .commit(edit, terms)
-                .thenCompose(done -> removal.confirm(edit.key, edit.id, done.value(), terms.timeout())
-                        .thenApply(kept -> done))
-                .thenCompose(
-                        done -> fastWrites.overwritten(edit.key, done.value()).thenApply(noted -> done));
+    /** A pending fast write of this node that the commit overwrites must not become a conflict. */
+    CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request) {
+        return new FileCommit(buckets, history, request)
+                .run(forwarder, removal)
+                .thenCompose(committed -> fastWrites
+                        .overwritten(request.key(), committed.done().value())
+                        .thenApply(noted -> committed));
     }
 
     static Receipt receipt(

@@ -7,11 +7,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.files.commit.NewVersion;
+import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.Demand;
-import io.keplerfs.files.context.ManifestCommitter.Terms;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
@@ -106,12 +106,12 @@ public record FileWriter(
             return FileCommitter.confirm(register, patience)
                     .thenCompose(waits -> committer.putFast(register, version, manifest, options, List.of(), Set.of()));
         }
-        NewVersion put = committer.edit(register, version, manifest, WriteCondition.of(options));
+        Terms terms = Terms.of(options, BallotWindow.ANY, patience);
         return committer
-                .commit(put, Terms.of(options, BallotWindow.ANY, patience))
-                .thenApply(done -> put.info()
+                .commit(new CommitRequest(register, version, manifest, WriteCondition.of(options), terms))
+                .thenApply(put -> manifest.info(register, version, put.versioned())
                         .withReceipt(FileCommitter.receipt(
-                                options, done, done.acked().size(), Set.of(), Set.of())));
+                                options, put.done(), put.done().acked().size(), Set.of(), Set.of())));
     }
 
     /** A node without data has no disk on which a fast write could wait. */
@@ -143,9 +143,9 @@ public record FileWriter(
                             .thenCompose(waits -> committer.deleteFast(register, version, current, options.isRetry())));
         }
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));
-        NewVersion delete = committer.edit(register, version, marker, WriteCondition.of(options));
+        Terms terms = Terms.of(options, patience);
         return committer
-                .commit(delete, Terms.of(options, patience))
-                .thenApply(done -> delete.existed().orElse(options.isRetry()));
+                .commit(new CommitRequest(register, version, marker, WriteCondition.of(options), terms))
+                .thenApply(delete -> delete.existed().orElse(options.isRetry()));
     }
 }

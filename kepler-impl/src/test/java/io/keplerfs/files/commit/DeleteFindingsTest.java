@@ -14,6 +14,7 @@ class DeleteFindingsTest {
     private static final RegisterValue TOMBSTONE = after(FILE, VersionId.notBefore(1, 3), true);
 
     private final DeleteFindings findings = new DeleteFindings();
+    private boolean triedElsewhere;
 
     private static RegisterValue after(RegisterValue base, VersionId id, boolean tombstone) {
         return base.successor(id, base.time() + 1, new Write(new byte[0], tombstone));
@@ -25,8 +26,7 @@ class DeleteFindingsTest {
         for (int put = 0; put < laterPuts; put++) {
             current = after(current, VersionId.notBefore(2, put), false);
         }
-        findings.committed(DELETE, current);
-        return findings.existed();
+        return findings.existed(DELETE, current, triedElsewhere);
     }
 
     @Test
@@ -49,7 +49,7 @@ class DeleteFindingsTest {
 
     @Test
     void noAttemptCountsIfAnotherNodeHasTriedAndTheAncestorsEndTooSoon() {
-        findings.toldByOtherNode(Optional.empty());
+        triedElsewhere = true;
         findings.attempted(TOMBSTONE, false);
 
         assertThat(existed(FILE, RegisterValue.MAX_ANCESTORS)).isEmpty();

@@ -48,7 +48,13 @@ public interface ChangeFunction {
     }
 
     /** What to do with the current value. */
-    sealed interface Decision permits Write, Refuse, Keep {}
+    sealed interface Decision permits Write, Decline, Keep {}
+
+    /** Leaves the current value. The caller gets the result when that value is certain. */
+    @FunctionalInterface
+    non-sealed interface Decline extends Decision {
+        ChangeResult resultOn(RegisterValue current);
+    }
 
     /**
      * Replaces the current value.
@@ -74,7 +80,12 @@ public interface ChangeFunction {
      *
      * @param reason text for the caller
      */
-    record Refuse(String reason) implements Decision {}
+    record Refuse(String reason) implements Decline {
+        @Override
+        public ChangeResult resultOn(RegisterValue current) {
+            return new ChangeResult.Refused(reason, current);
+        }
+    }
 
     /** Leaves the current value, because it is what the caller wanted. */
     record Keep() implements Decision {}

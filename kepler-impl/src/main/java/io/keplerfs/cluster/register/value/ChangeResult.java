@@ -1,20 +1,35 @@
 package io.keplerfs.cluster.register.value;
 
+import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
- * The result of changing a register: done, refused, unavailable or indeterminate. The reasons name the key, the write
+ * The result of changing a register. The reasons name the key, the write
  * and the answers of the owners.
  */
 public sealed interface ChangeResult {
     /** Why the write is not done. Empty if it is. */
     default String reason() {
         return "";
+    }
+
+    /** Whether the write could not be tried, which says nothing about earlier attempts. */
+    default boolean isUnavailable() {
+        return this instanceof Unavailable
+                || (this instanceof Rejected rejected && rejected.error instanceof UnavailableException);
+    }
+
+    /** Makes a result of the failure of a step before the write, such as the lookup of its bucket. */
+    static CompletableFuture<ChangeResult> orRejected(CompletableFuture<ChangeResult> write) {
+        return write.exceptionallyCompose(Futures.recover(
+                KeplerException.class, error -> CompletableFuture.completedFuture(new Rejected(error))));
     }
 
     /** Fails as unavailable unless the write is done. For a change that keeps the value, and so leaves no doubt. */
@@ -55,6 +70,19 @@ public sealed interface ChangeResult {
      * @param current the value that the condition was checked against
      */
     record Refused(String reason, RegisterValue current) implements ChangeResult {}
+
+    /** A check of the caller has failed with this error. The write did not happen. */
+    record Rejected(KeplerException error) implements ChangeResult {}
+
+    /** The write did not happen. It can be tried again after this work. */
+    record NeedsPreparation(Supplier<CompletableFuture<?>> work) implements ChangeResult {}
+
+    /**
+     * The write did not happen, and another node should do it. Only for a write whose route has rivals.
+     *
+     * @param withdrawn whether an owner may remember an attempt of it, which can never be chosen
+     */
+    record Forward(boolean withdrawn) implements ChangeResult {}
 
     /** The write did not happen and never will, because no owner can have accepted it. */
     record Unavailable(String reason) implements ChangeResult {}

@@ -1,0 +1,50 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import java.time.Duration;
+
+/**
+ * What the caller asks of a change of a register.
+ *
+ * @param isRetry whether this or another node may have tried the same write before. The change first finds out whether it happened
+ * @param requireAll whether every owner must have the write on disk. If only a majority has it in time, the result is indeterminate
+ * @param ballots {@link BallotWindow#below} for a write that other nodes may declare dead. Once a node has resolved the write above
+ *     the window, it can never happen
+ * @param patience when it is over, no attempt begins and the write is not sent
+ */
+public record Terms(
+        boolean isRetry,
+        boolean requireAll,
+        BallotWindow ballots,
+        Patience patience,
+        WriteRoute route,
+        Duration timeout) {
+    /** For a first attempt that needs a majority. */
+    public static Terms quorum(BallotWindow ballots, Duration timeout) {
+        return new Terms(false, false, ballots, Patience.ENDLESS, WriteRoute.HERE, timeout);
+    }
+
+    /** The same for a caller that may give up. */
+    public static Terms quorum(Patience patience, Duration timeout) {
+        return new Terms(false, false, BallotWindow.ANY, patience, WriteRoute.HERE, timeout);
+    }
+
+    public static Terms of(PutOptions options, BallotWindow ballots, Patience patience) {
+        boolean all = options.durability() == Durability.ALL;
+        return new Terms(options.isRetry(), all, ballots, patience, WriteRoute.HERE, options.timeout());
+    }
+
+    public static Terms of(DeleteOptions options, Patience patience) {
+        boolean all = options.durability() == Durability.ALL;
+        return new Terms(options.isRetry(), all, BallotWindow.ANY, patience, WriteRoute.HERE, options.timeout());
+    }
+
+    /** The same terms for a further attempt. */
+    public Terms then(boolean mayHaveBeenSent, WriteRoute next, Duration left) {
+        return new Terms(isRetry || mayHaveBeenSent, requireAll, ballots, patience, next, left);
+    }
+}

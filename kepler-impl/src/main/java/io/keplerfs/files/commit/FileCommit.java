@@ -1,0 +1,134 @@
+package io.keplerfs.files.commit;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.base.async.Times;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.WriteRoute;
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.files.commit.CommitOutcome.Committed;
+import io.keplerfs.files.commit.CommitOutcome.Failed;
+import io.keplerfs.files.commit.CommitOutcome.Forward;
+import io.keplerfs.files.commit.CommitOutcome.Returned;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.lookup.BucketCatalog;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Commits one put or delete at the owners of its file. {@link #run} lists the stages. Each passes on an outcome that is not for it. */
+public final class FileCommit {
+    private static final Duration LEAST_TIMEOUT = Duration.ofMillis(1);
+
+    private final BucketCatalog buckets;
+    private final HistoryWriter history;
+    private final CommitRequest request;
+    private final NewVersion edit;
+    private final long begunNanos;
+
+    public FileCommit(BucketCatalog buckets, HistoryWriter history, CommitRequest request) {
+        this.buckets = buckets;
+        this.history = history;
+        this.request = request;
+        this.edit = new NewVersion(buckets, history.loop, request);
+        this.begunNanos = history.loop.nanoTime();
+    }
+
+    /** Fails with the public exception type of the outcome. */
+    public CompletableFuture<Committed> run(WriteForwarder forwarder, BucketRemoval removal) {
+        return hereUnlessContended(forwarder)
+                .thenCompose(outcome ->
+                        outcome instanceof Forward forward ? atOwner(forwarder, forward) : completedFuture(outcome))
+                .thenCompose(outcome -> outcome instanceof Returned back ? hereAgain(back) : completedFuture(outcome))
+                .thenCompose(this::requireCommitted)
+                .thenCompose(committed -> confirmBucket(removal, committed));
+    }
+
+    /** Commits a write that another node has forwarded, and that therefore stays here. */
+    public CompletableFuture<CommitOutcome> runForwarded() {
+        return here(request.terms(), false);
+    }
+
+    private CompletableFuture<CommitOutcome> hereUnlessContended(WriteForwarder forwarder) {
+        Terms terms = request.terms();
+        if (!history.level.get().has(FormatLevel.TWO)) {
+            return here(terms, false);
+        }
+        return forwarder.isBetterElsewhere(request.key())
+                ? completedFuture(new Forward(WriteRoute.HERE))
+                : here(terms.then(false, new WriteRoute(Optional.of(forwarder), false), terms.timeout()), false);
+    }
+
+    /** The owner gets half of the time, so that some is left if it hangs. */
+    private CompletableFuture<CommitOutcome> atOwner(WriteForwarder forwarder, Forward forward) {
+        if (left().toNanos() <= 0) {
+            return completedFuture(new Failed(new ChangeResult.Unavailable(
+                    name() + ": other nodes write the key too, and its time is over. Nothing was changed")));
+        }
+        Duration share = Times.max(left().dividedBy(2), LEAST_TIMEOUT);
+        return forwarder.send(request.with(request.terms().then(false, forward.route(), share)));
+    }
+
+    private CompletableFuture<CommitOutcome> hereAgain(Returned back) {
+        Terms terms = request.terms().then(back.mayHaveBeenSent(), back.route(), Times.max(left(), LEAST_TIMEOUT));
+        return back.mayHaveBeenSent() ? here(terms, true).thenApply(this::afterUntoldAttempt) : here(terms, false);
+    }
+
+    /** A failure on the way to the register says nothing about the attempt of the owner. */
+    private CommitOutcome afterUntoldAttempt(CommitOutcome outcome) {
+        if (outcome instanceof Failed failed && failed.result().isUnavailable()) {
+            return untold("It may still appear");
+        }
+        boolean lacksFinding = edit.isDelete()
+                && outcome instanceof Committed done
+                && done.existed().isEmpty();
+        return lacksFinding && !request.terms().isRetry()
+                ? untold("It has happened, but the file may have been missing before")
+                : outcome;
+    }
+
+    private Failed untold(String known) {
+        return new Failed(
+                new ChangeResult.Indeterminate(name() + " went to another node, which has not told its outcome. "
+                        + known + ". A retry under the same id is safe"));
+    }
+
+    /** Looks the bucket up again, because an upload can take hours. */
+    private CompletableFuture<CommitOutcome> here(Terms terms, boolean triedElsewhere) {
+        CompletableFuture<ChangeResult> written = buckets.requireForCommit(edit.key.bucket(), terms.timeout())
+                .thenCompose(bucket -> bucket.keepsVersions()
+                        ? history.add(edit, terms)
+                        : new HistoryCommit(history, edit.key, edit.id, edit, terms, false).run());
+        return ChangeResult.orRejected(written).thenApply(result -> {
+            if (result instanceof ChangeResult.Forward forward) {
+                return new Forward(WriteRoute.HERE.withdrawnIf(forward.withdrawn()));
+            }
+            return result instanceof ChangeResult.Done done ? edit.committed(done, triedElsewhere) : new Failed(result);
+        });
+    }
+
+    private CompletableFuture<Committed> requireCommitted(CommitOutcome outcome) {
+        return outcome instanceof Failed failed
+                ? failedFuture(ManifestCommitter.exceptionOf(edit.key, edit.id, failed.result()))
+                : completedFuture((Committed) outcome);
+    }
+
+    private CompletableFuture<Committed> confirmBucket(BucketRemoval removal, Committed committed) {
+        return removal.confirm(
+                        edit.key,
+                        edit.id,
+                        committed.done().value(),
+                        request.terms().timeout())
+                .thenApply(kept -> committed);
+    }
+
+    private Duration left() {
+        return request.terms().timeout().minusNanos(history.loop.nanoTime() - begunNanos);
+    }
+
+    private String name() {
+        return "version " + edit.id + " of " + ManifestCommitter.name(edit.key);
+    }
+}
