@@ -6,6 +6,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.CallListener;
 import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.values.Measure;

@@ -4,6 +4,7 @@ import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.cli.commands.FilePath;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.profile.Profile;

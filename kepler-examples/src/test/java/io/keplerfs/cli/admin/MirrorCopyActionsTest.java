@@ -36,14 +36,23 @@ class MirrorCopyActionsTest {
         return KeplerOptions.inMemory(label, InMemoryNetwork.create()).httpPort(0);
     }
 
+    private static Bucket versionedPhotos(KeplerNode node) throws IOException {
+        node.cluster().createBucket("photos", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+        return node.cluster().bucket("photos");
+    }
+
+    private static Path targetsFile(Path folder, String url) throws IOException {
+        return Files.writeString(
+                folder.resolve("targets.json"), "{\"offsite\": {\"kind\": \"kepler\", \"url\": \"" + url + "\"}}");
+    }
+
     @Test
     void theAdviceFitsWhatHasFailed(@TempDir Path folder) throws IOException {
         try (KeplerNode node = KeplerNode.start(options("a").build());
                 Socket notListening = new Socket()) {
             notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             String url = "http://127.0.0.1:" + notListening.getLocalPort();
-            Path file = Files.writeString(
-                    folder.resolve("targets.json"), "{\"offsite\": {\"kind\": \"kepler\", \"url\": \"" + url + "\"}}");
+            Path file = targetsFile(folder, url);
             String targets = "--targets=" + file;
             Terminal terminal = new Terminal().calling(node);
 
@@ -64,13 +73,8 @@ class MirrorCopyActionsTest {
     @Test
     void manyLaterFilesDoNotHideALostOne(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
-            offsite.cluster()
-                    .createBucket("photos", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
-            Bucket copies = offsite.cluster().bucket("photos");
-            Path file = Files.writeString(
-                    folder.resolve("targets.json"),
-                    "{\"offsite\": {\"kind\": \"kepler\", \"url\": \""
-                            + offsite.httpUri().orElseThrow() + "\"}}");
+            Bucket copies = versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
             try (KeplerNode node =
                     KeplerNode.start(options("a").targetsFile(file).build())) {
                 node.cluster().createBucket("photos").put("lost", new byte[] {1});
@@ -107,13 +111,8 @@ class MirrorCopyActionsTest {
     @Test
     void anEmptyClusterLeavesTheBackupAloneRestoresItAndGoesOn(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
-            offsite.cluster()
-                    .createBucket("photos", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
-            Bucket copies = offsite.cluster().bucket("photos");
-            Path file = Files.writeString(
-                    folder.resolve("targets.json"),
-                    "{\"offsite\": {\"kind\": \"kepler\", \"url\": \""
-                            + offsite.httpUri().orElseThrow() + "\"}}");
+            Bucket copies = versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
             String targets = "--targets=" + file;
 
             try (KeplerNode lost =

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.admin.FakeRepair;
 import io.keplerfs.admin.FakeViews;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.FakeCluster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

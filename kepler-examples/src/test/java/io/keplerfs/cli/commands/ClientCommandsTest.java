@@ -14,10 +14,11 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.FakeBucket;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.admin.FakeViews;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
-import io.keplerfs.cli.FakeCluster;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.cli.Terminal.Result;
 import io.keplerfs.cli.admin.RepairText;
@@ -52,6 +53,10 @@ class ClientCommandsTest {
     @BeforeEach
     void oneFileHere() throws IOException {
         hello = Files.writeString(directory.resolve("hello.txt"), "hello");
+    }
+
+    private FakeBucket docs() {
+        return terminal.cluster().bucket("docs");
     }
 
     private Result putHello(String target) {
@@ -89,7 +94,7 @@ class ClientCommandsTest {
     void putGivesTheClientTheFileAndNotAStreamOfIt() {
         putHello("docs/a/b.txt");
 
-        assertThat(terminal.cluster().lastSource()).isEqualTo(hello);
+        assertThat(docs().lastSource).isEqualTo(hello);
     }
 
     @Test
@@ -132,12 +137,12 @@ class ClientCommandsTest {
                 "--meta=Color=blue",
                 "--retry-of=0000000000000000000000000000002a");
 
-        assertThat(terminal.cluster().lastPut().durability()).isEqualTo(Durability.ALL);
-        assertThat(terminal.cluster().lastPut().onlyIfAbsent()).isTrue();
-        assertThat(terminal.cluster().lastPut().fencingToken()).hasValue(7);
-        assertThat(terminal.cluster().lastPut().contentType()).isEqualTo("text/plain");
-        assertThat(terminal.cluster().lastPut().metadata()).containsEntry("color", "blue");
-        assertThat(terminal.cluster().lastPut().version()).contains(new VersionId(new UUID(0, 42)));
+        assertThat(docs().lastPut.durability()).isEqualTo(Durability.ALL);
+        assertThat(docs().lastPut.onlyIfAbsent()).isTrue();
+        assertThat(docs().lastPut.fencingToken()).hasValue(7);
+        assertThat(docs().lastPut.contentType()).isEqualTo("text/plain");
+        assertThat(docs().lastPut.metadata()).containsEntry("color", "blue");
+        assertThat(docs().lastPut.version()).contains(new VersionId(new UUID(0, 42)));
     }
 
     @Test
@@ -199,8 +204,8 @@ class ClientCommandsTest {
         assertThat(target).hasContent("hello");
         assertThat(other).hasContent("of the user");
         assertThat(directory).isDirectoryNotContaining("glob:**/.kepler-*");
-        assertThat(terminal.cluster().lastGet().consistency()).isEqualTo(Consistency.LOCAL);
-        assertThat(terminal.cluster().lastGet().verifySha256()).isTrue();
+        assertThat(docs().lastGet.consistency()).isEqualTo(Consistency.LOCAL);
+        assertThat(docs().lastGet.verifySha256()).isTrue();
     }
 
     @Test
@@ -244,7 +249,7 @@ class ClientCommandsTest {
     void aGetThatBreaksOffKeepsTheOldFileAndLeavesNoPart() throws IOException {
         Path target = Files.writeString(directory.resolve("kept"), "old");
         putHello("docs/x");
-        terminal.cluster().breakOff("x");
+        docs().breakOff("x");
 
         Result result = terminal.run("get", "docs/x", target.toString());
 
@@ -262,7 +267,7 @@ class ClientCommandsTest {
         assertThat(terminal.run("ls", "docs").lines()).containsExactlyInAnyOrder("a/", "b", "c", "d/");
         assertThat(terminal.run("ls", "-r", "docs").lines()).containsExactly("a/1", "a/2", "b", "c", "d/1");
         assertThat(terminal.run("ls", "-r", "docs/a/").lines()).containsExactly("a/1", "a/2");
-        assertThat(terminal.run("ls", "-l", "docs").out()).contains("5 B", "1970-01-01T00:00:00Z");
+        assertThat(terminal.run("ls", "-l", "docs").out()).contains("5 B", "2026-03-04T05:06:07");
     }
 
     @Test
@@ -303,13 +308,13 @@ class ClientCommandsTest {
         assertThat(terminal.run("rm", "docs/x", "--fencing-token=3", "--durability=fast")
                         .out())
                 .contains("deleted docs/x");
-        assertThat(terminal.cluster().lastDelete().fencingToken()).hasValue(3);
-        assertThat(terminal.cluster().lastDelete().durability()).isEqualTo(Durability.FAST);
+        assertThat(docs().lastDelete.fencingToken()).hasValue(3);
+        assertThat(docs().lastDelete.durability()).isEqualTo(Durability.FAST);
         assertThat(terminal.run("rm", "docs/x", "--retry-of=0000000000000000000000000000002a"))
                 .satisfies(result -> assertThat(result.exitCode()).isZero())
                 .satisfies(result -> assertThat(result.out()).contains("was not there"));
-        assertThat(terminal.cluster().lastDelete().version()).contains(new VersionId(new UUID(0, 42)));
-        assertThat(terminal.cluster().lastDelete().isRetry()).isTrue();
+        assertThat(docs().lastDelete.version()).contains(new VersionId(new UUID(0, 42)));
+        assertThat(docs().lastDelete.isRetry()).isTrue();
     }
 
     @Test
@@ -747,8 +752,8 @@ class ClientCommandsTest {
 
         terminal.run("put", hello.toString(), "docs/x", "--version-id=0000000000000000000000000000002a");
 
-        assertThat(terminal.cluster().lastPut().version()).contains(new VersionId(new UUID(0, 42)));
-        assertThat(terminal.cluster().lastPut().isRetry()).isTrue();
+        assertThat(docs().lastPut.version()).contains(new VersionId(new UUID(0, 42)));
+        assertThat(docs().lastPut.isRetry()).isTrue();
         assertThat(terminal.run("put", "--help").out()).contains("--retry-of").doesNotContain("--version-id");
     }
 

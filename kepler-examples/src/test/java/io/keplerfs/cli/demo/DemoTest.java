@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.GetOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.cli.FakeCluster;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.Output;
@@ -75,7 +75,7 @@ class DemoTest {
     @Test
     void oneChangedBitIsFoundAndNamed() throws Exception {
         copier.store("store", bucket, sources, () -> {});
-        cluster.damage("b");
+        cluster.bucket("demo").damage("b");
 
         PhaseResult compare = copier.compare("compare", bucket, sources, GetOptions.defaults());
 

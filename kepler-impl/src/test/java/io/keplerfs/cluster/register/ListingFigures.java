@@ -132,7 +132,7 @@ class ListingFigures {
             for (int owner = 1; owner <= OWNERS; owner++) {
                 stores.add(open(owner));
             }
-            try (OwnersInProcess owners = new OwnersInProcess(ids, stores)) {
+            try (OwnersInProcess owners = new OwnersInProcess(ids, stores, 1)) {
                 measure(state, stores.get(0), owners);
             }
         } finally {

@@ -30,31 +30,54 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs the owners of all registers in one process, and asks them through the first one. Messages are encoded, but there
- * is no network.
+ * Runs the owners of all registers in one process. Messages are encoded, but there is no network.
  */
-final class OwnersInProcess implements AutoCloseable {
+public final class OwnersInProcess implements AutoCloseable {
     private final ScheduledExecutorService thread = new ScheduledThreadPoolExecutor(1);
     private final Map<NodeId, Port> ports = new HashMap<>();
-    private final Registers registers;
+    private final Map<NodeId, Store> stores = new HashMap<>();
+    private final Map<NodeId, Registers> registers = new HashMap<>();
+    private final AllOwn view;
 
-    OwnersInProcess(List<NodeId> ids, List<? extends Store> stores) {
+    public OwnersInProcess(List<NodeId> ids, List<? extends Store> storesOfIds, long stage) {
+        view = new AllOwn(ids, stage);
         for (int i = 0; i < ids.size(); i++) {
             Port port = new Port(ids.get(i));
             ports.put(port.self, port);
-            new AcceptorServer(port, stores.get(i), new OneStage()).start();
+            stores.put(port.self, storesOfIds.get(i));
+            new AcceptorServer(port, storesOfIds.get(i), view).start();
         }
-        Loop loop = new OneThread();
-        HybridClock clock = HybridClock.open(loop, stores.get(0), ids.get(0)).join();
-        registers = new Registers(loop, port(ids.get(0)), clock, new AllOwn(ids));
+    }
+
+    public Rpc rpc(NodeId id) {
+        return port(id);
     }
 
     private Port port(NodeId id) {
         return Objects.requireNonNull(ports.get(id), () -> "no node " + id);
     }
 
+    /** All loops share one thread. */
+    public Loop newLoop() {
+        return new OneThread();
+    }
+
+    public OwnershipStageGate gate() {
+        return view;
+    }
+
+    /** The registers as this owner reads and writes them. */
+    public Registers registers(NodeId id) {
+        return registers.computeIfAbsent(id, first -> {
+            Loop loop = newLoop();
+            return new Registers(
+                    loop, port(id), HybridClock.open(loop, stores.get(id), id).join(), view);
+        });
+    }
+
+    /** The registers of the first owner. */
     Registers registers() {
-        return registers;
+        return registers(view.ids.get(0));
     }
 
     @Override
@@ -62,20 +85,15 @@ final class OwnersInProcess implements AutoCloseable {
         thread.shutdownNow();
     }
 
-    private static final class OneStage implements OwnershipStageGate {
+    private record AllOwn(List<NodeId> ids, long onlyStage) implements OwnerLookup, OwnershipStageGate {
         @Override
         public long stage(Store.Snapshot transaction) {
-            return 1;
+            return onlyStage;
         }
 
         @Override
-        public void peerIsAhead(NodeId peer, long stage) {}
-    }
-
-    private record AllOwn(List<NodeId> ids) implements OwnerLookup {
-        @Override
         public OwnerSets ownersOf(RegisterKey key) {
-            return new OwnerSets(new UUID(0, 0), 1, List.of(ids));
+            return new OwnerSets(new UUID(0, 0), onlyStage, List.of(ids));
         }
 
         @Override

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.gateway.http.GatewayFixture.Answer;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -43,7 +44,7 @@ class FileWriteTest {
         assertThat(json.get("key").getAsString()).isEqualTo("2026/q3.pdf");
         assertThat(json.get("sizeBytes").getAsLong()).isEqualTo(7);
         assertThat(json.get("receipt").toString())
-                .isEqualTo("{\"durability\":\"quorum\",\"fsyncedCopies\":1,\"owners\":[\"" + FakeCluster.SELF + "\",\""
+                .isEqualTo("{\"durability\":\"quorum\",\"fsyncedCopies\":2,\"owners\":[\"" + FakeCluster.SELF + "\",\""
                         + FakeCluster.OTHER + "\"],\"pending\":[\"" + FakeCluster.OTHER + "\"]}");
         assertThat(stored("2026/q3.pdf")).isEqualTo("content");
     }

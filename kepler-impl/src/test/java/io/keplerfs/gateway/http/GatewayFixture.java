@@ -8,6 +8,8 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
+import io.keplerfs.admin.FakeBucket;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.gateway.http.call.GatewayAccess;
 import io.keplerfs.gateway.http.call.GatewayOptions;
@@ -20,6 +22,7 @@ import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Measure;
+import io.keplerfs.values.MemberState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +47,7 @@ import okhttp3.Response;
 public final class GatewayFixture implements AutoCloseable {
     public static final Credentials ADMIN = Credentials.of("admin", "a".repeat(32));
 
-    final FakeCluster cluster = new FakeCluster();
+    final FakeCluster cluster = new FakeCluster(Integer.MAX_VALUE);
     public final FakeMonitor monitor = new FakeMonitor();
     public final FakeKeys keys = new FakeKeys();
     final FakeBucket bucket = cluster.bucket("box");
@@ -80,6 +83,11 @@ public final class GatewayFixture implements AutoCloseable {
     private GatewayFixture(GatewayLimits limits, Optional<KeplerCluster> other) throws IOException {
         served = other.orElse(cluster);
         cluster.buckets.put("box", bucket);
+        cluster.clusterId = Optional.empty();
+        cluster.members = List.of(
+                FakeCluster.member(1, MemberState.ALIVE, true),
+                FakeCluster.member(2, MemberState.SUSPECT, true),
+                FakeCluster.member(3, MemberState.DEAD, false));
         gateway = newServer(limits);
         port = listen(gateway, 0, asked -> CompletableFuture.completedFuture(health));
     }

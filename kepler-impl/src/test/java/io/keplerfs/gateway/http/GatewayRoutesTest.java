@@ -15,6 +15,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.FakeCluster;
 import io.keplerfs.admin.FakeUpgrade;
 import io.keplerfs.admin.FakeViews;
 import io.keplerfs.gateway.http.GatewayFixture.Answer;
@@ -137,6 +138,9 @@ class GatewayRoutesTest {
 
     @Test
     void theChunksOfAFileAreListed() throws IOException {
+        http.put("/v1/files/box/a", "content");
+        http.put("/v1/files/box/a/b", "content");
+
         assertThat(http.get("/v1/file-chunks/box/a/b").json().getAsJsonArray("chunks"))
                 .hasSize(3);
         assertThat(http.get("/v1/file-chunks/box/a?from=2&limit=5").json().getAsJsonArray("chunks"))
@@ -248,10 +252,10 @@ class GatewayRoutesTest {
         assertThat(ClusterJson.UPGRADE.read(json.remove("upgrade"))).isEqualTo(FakeUpgrade.MIXED);
         assertThat(json).isEqualTo(expected);
         assertThat(member)
-                .isEqualTo(JsonParser.parseString("{\"id\":\"" + self + "\",\"label\":\"a\",\"zone\":\"zone-1\","
-                        + "\"weight\":1,\"address\":{\"host\":\"127.0.0.1\",\"httpPort\":3000,\"gossipPort\":4000,"
-                        + "\"transferPort\":5000},\"state\":\"alive\",\"incarnation\":3,\"owner\":true,"
-                        + "\"ringShare\":0.5,\"chunks\":12,\"bytesUsed\":48000}"));
+                .isEqualTo(JsonParser.parseString("{\"id\":\"" + self + "\",\"label\":\"node-1\",\"zone\":\"rack-1\","
+                        + "\"weight\":1,\"address\":{\"host\":\"127.0.0.1\",\"httpPort\":3001,\"gossipPort\":4001,"
+                        + "\"transferPort\":5001},\"state\":\"alive\",\"incarnation\":5,\"owner\":true,"
+                        + "\"ringShare\":0.5,\"chunks\":12,\"bytesUsed\":3400000}"));
     }
 
     @Test
@@ -259,9 +263,10 @@ class GatewayRoutesTest {
         Answer answer = http.get("/v1/owners/box/x//y%20z");
 
         assertThat(answer.json().get("owners").getAsJsonArray().get(0).toString())
-                .contains("\"label\":\"b\"");
+                .contains("\"label\":\"node-2\"");
         assertThat(answer.json().get("owners").getAsJsonArray().get(1).toString())
-                .contains("\"label\":\"x//y z\"");
+                .contains("\"label\":\"node-1\"");
+        assertThat(http.cluster.lastOwnersKey).isEqualTo("x//y z");
     }
 
     @Test
@@ -320,7 +325,7 @@ class GatewayRoutesTest {
                 .contains("kepler_view_epoch 7\n")
                 .contains("kepler_replication_queue 2\n")
                 .contains("kepler_member_round_trip_seconds{id=\"" + FakeCluster.OTHER + "\"} 0.0015\n")
-                .contains("kepler_member_used_bytes{id=\"" + FakeCluster.SELF + "\"} 48000\n")
+                .contains("kepler_member_used_bytes{id=\"" + FakeCluster.SELF + "\"} 3400000\n")
                 .doesNotContain("first", "kepler_member_used_bytes{id=\"" + FakeCluster.OTHER);
         assertThat(page).containsPattern("kepler_jvm_heap_used_bytes \\d+\n");
         assertThat(page).containsPattern("kepler_http_sent_bytes_total [1-9]\\d+\n");

@@ -24,6 +24,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.FakeBucket;
 import io.keplerfs.admin.FakeRepair;
 import io.keplerfs.admin.FakeViews;
 import io.keplerfs.admin.ViewStatus;
@@ -122,7 +123,8 @@ class RemoteClientTest {
         try (InputStream in = box.open(key)) {
             assertThat(in.readAllBytes()).containsExactly(7);
         }
-        assertThat(admin.manifestOwners("box", key).get(1).label()).isEqualTo(key);
+        assertThat(admin.manifestOwners("box", key).get(1).label()).isEqualTo("node-1");
+        assertThat(fixture.cluster.lastOwnersKey).isEqualTo(key);
         assertThat(box.delete(key)).isTrue();
         assertThat(box.delete(key)).isFalse();
     }
@@ -167,6 +169,8 @@ class RemoteClientTest {
 
     @Test
     void theChunksOfAFileAreNamedThroughTheClient() throws Exception {
+        fixture.cluster.createBucket("photos").put("a b", new byte[1]);
+
         assertThat(admin.chunks("photos", "a b", 1, 10))
                 .isEqualTo(fixture.cluster.chunksAsync("photos", "a b", 1, 10).join())
                 .hasSize(2);
@@ -305,16 +309,17 @@ class RemoteClientTest {
                 winner.modifiedAt(),
                 Optional.empty());
         fixture.bucket.addConflict(loser, content);
+        fixture.cluster.addConflict("box", "a/later", content);
         Conflicts conflicts = box.conflicts();
 
         ConflictPage page =
-                conflicts.listPage(ListOptions.prefix("a/").withAfter("a/x").withPageSize(7));
+                conflicts.listPage(ListOptions.prefix("a/").withAfter("a/-").withPageSize(1));
         assertThat(page.conflicts())
                 .singleElement()
-                .isEqualTo(new Conflict(loser, Optional.of(version), Instant.EPOCH));
-        assertThat(page.next()).contains("a/b/1");
+                .isEqualTo(new Conflict(loser, Optional.of(FakeBucket.WINNER), Instant.EPOCH));
+        assertThat(page.next()).contains("a/../" + version);
         assertThat(fixture.bucket.lastList)
-                .isEqualTo(ListOptions.prefix("a/").withAfter("a/x").withPageSize(7));
+                .isEqualTo(ListOptions.prefix("a/").withAfter("a/-").withPageSize(1));
 
         FileSnapshot snapshot = conflicts.snapshot("a/..", version, GetOptions.defaults());
         assertThat(snapshot.info()).isEqualTo(loser);

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.http;
+package io.keplerfs.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;

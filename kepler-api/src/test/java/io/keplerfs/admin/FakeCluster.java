@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.http;
+package io.keplerfs.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -7,22 +7,15 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerListener;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
-import io.keplerfs.admin.AccessKeys;
-import io.keplerfs.admin.ChunkReport;
-import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.admin.ClusterRepair;
-import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.admin.FakeRepair;
-import io.keplerfs.admin.FakeUpgrade;
-import io.keplerfs.admin.FakeViews;
-import io.keplerfs.admin.Mirrors;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.MemberState;
@@ -34,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.UUID;
@@ -45,37 +39,71 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps buckets in memory, and fails when a test wants it to. Thread-safe. */
-final class FakeCluster implements KeplerCluster, ClusterAdmin {
-    static final NodeId SELF = new NodeId(new UUID(0, 1));
-    static final NodeId OTHER = new NodeId(new UUID(0, 2));
+/** Keeps buckets in memory, and fails when a test wants it to. Tests of the gateway and of the commands use it. Thread-safe. */
+public final class FakeCluster implements KeplerCluster, ClusterAdmin {
+    public static final NodeId SELF = id(1);
+    public static final NodeId OTHER = id(2);
     static final Instant NOW = Instant.parse("2026-03-04T05:06:07.089Z");
-    private static final NodeHealth HEALTH = new NodeHealth(true, true, 1, false, "all members answer");
-    private static final Member EVICTED = new Member(
-            new NodeId(new UUID(0, 99)),
-            "evicted",
-            "",
-            1,
-            new NodeAddress("127.0.0.1", 3000, 4000, 5000),
-            MemberState.DEAD,
-            3,
-            false,
-            0,
-            -1,
-            -1,
-            Optional.empty());
 
-    final NavigableMap<String, FakeBucket> buckets = new ConcurrentSkipListMap<>();
-    final AtomicInteger statusCalls = new AtomicInteger();
-    private final AtomicReference<@Nullable Throwable> nextFailure = new AtomicReference<>();
-    final FakeViews views = new FakeViews();
-    final FakeUpgrade upgrade = new FakeUpgrade();
-    final FakeRepair repair = new FakeRepair();
+    /** JSON cuts it to whole microseconds. */
+    private static final Duration UNEVEN_TRIP = Duration.ofNanos(1_500_999);
+
+    public volatile NodeHealth health = new NodeHealth(true, true, 1, false, "all members answer");
+    public volatile Optional<UUID> clusterId = Optional.of(new UUID(0, 0xc0ffee));
+    public volatile List<Member> members =
+            List.of(member(1, MemberState.ALIVE, true), member(2, MemberState.DEAD, true, UNEVEN_TRIP));
+
+    /** 0 while the answering node has not joined. */
+    public volatile long epoch = 7;
+
+    /** The key of the last question for owners. */
+    public volatile String lastOwnersKey = "";
+
+    public final NavigableMap<String, FakeBucket> buckets = new ConcurrentSkipListMap<>();
+    public final AtomicInteger statusCalls = new AtomicInteger();
+    public final FakeViews views = new FakeViews();
+    public final FakeUpgrade upgrade = new FakeUpgrade();
+    public final FakeRepair repair = new FakeRepair();
+
+    final int maxPageSize;
     private final AtomicLong versions = new AtomicLong();
+    private final AtomicReference<@Nullable Throwable> nextFailure = new AtomicReference<>();
+    private volatile Optional<KeplerException> lastingFailure = Optional.empty();
+    private volatile boolean closed;
+
+    /** Its pages have at most two entries, so a caller that reads only the first page is noticed. */
+    public FakeCluster() {
+        this(2);
+    }
+
+    public FakeCluster(int maxPageSize) {
+        this.maxPageSize = maxPageSize;
+    }
 
     /** Makes the next asynchronous call fail. */
-    void failNext(Throwable failure) {
+    public void failNext(Throwable failure) {
         nextFailure.set(failure);
+    }
+
+    /** Makes every later call fail. */
+    public void failWith(KeplerException outcome) {
+        lastingFailure = Optional.of(outcome);
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    public byte[] content(String bucket, String key) {
+        return bucket(bucket).files.get(key).content();
+    }
+
+    /** Adds a losing version of a conflict, and returns its id. */
+    public VersionId addConflict(String bucket, String key, byte[] content) {
+        FileInfo loser =
+                new FileInfo(bucket, key, content.length, nextVersion(), "text/plain", Map.of(), NOW, Optional.empty());
+        bucket(bucket).addConflict(loser, content);
+        return loser.version();
     }
 
     VersionId nextVersion() {
@@ -85,11 +113,13 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
     /** Completes with the result of the call, or with the failure that a test has set. */
     <T> CompletableFuture<T> answer(Call<T> call) {
         Throwable failure = nextFailure.getAndSet(null);
-        if (failure != null) {
-            return CompletableFuture.failedFuture(failure);
-        }
+        return failure == null ? resultOf(call) : CompletableFuture.failedFuture(failure);
+    }
+
+    private <T> CompletableFuture<T> resultOf(Call<T> call) {
         try {
-            return CompletableFuture.completedFuture(call.run());
+            requireWorking();
+            return completedFuture(call.run());
         } catch (Exception outcome) {
             return CompletableFuture.failedFuture(outcome);
         }
@@ -107,7 +137,11 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        return completedFuture(new BucketInfo(name, Instant.EPOCH));
+        // The gateway asks this beside other calls, so it leaves the next failure to them.
+        return resultOf(() -> {
+            requireBucket(name);
+            return new BucketInfo(name, Instant.EPOCH);
+        });
     }
 
     @Override
@@ -130,7 +164,14 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
         return existing == null ? new FakeBucket(this, name) : existing;
     }
 
-    void requireBucket(String name) throws NotFoundException {
+    private void requireWorking() throws KeplerException {
+        if (lastingFailure.isPresent()) {
+            throw lastingFailure.get();
+        }
+    }
+
+    void requireBucket(String name) throws KeplerException {
+        requireWorking();
         if (!buckets.containsKey(name)) {
             throw new NotFoundException("there is no bucket " + name + "; createBucket(\"" + name + "\") makes it");
         }
@@ -157,34 +198,39 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
         statusCalls.incrementAndGet();
-        return answer(() -> new ClusterStatus(
-                SELF,
-                HEALTH,
-                Optional.empty(),
-                7,
-                true,
-                3,
-                2,
-                1,
-                1,
-                List.of(member(SELF, "a"), member(OTHER, "b"), EVICTED)));
+        return answer(() -> new ClusterStatus(SELF, health, clusterId, epoch, true, 3, 2, 1, 1, members));
     }
 
     @Override
     public CompletableFuture<List<Member>> manifestOwnersAsync(String bucket, String key) {
-        return answer(() -> List.of(member(OTHER, "b"), member(SELF, key)));
+        lastOwnersKey = key;
+        return answer(() -> List.of(members.get(1), members.get(0)));
     }
 
-    private static Member member(NodeId id, String label) {
-        NodeAddress address = new NodeAddress("127.0.0.1", 3000, 4000, 5000);
-        MemberState state = id.equals(SELF) ? MemberState.ALIVE : MemberState.SUSPECT;
+    public static NodeId id(int number) {
+        return new NodeId(new UUID(number, number));
+    }
+
+    public static Member member(int number, MemberState state, boolean owner) {
+        return member(number, state, owner, Duration.ofNanos(1_500_000));
+    }
+
+    private static Member member(int number, MemberState state, boolean owner, Duration roundTrip) {
         return new Member(
-                id, label, "zone-1", 1, address, state, 3, true, 0.5, 12, id.equals(SELF) ? 48000 : -1, contact(id));
-    }
-
-    private static Optional<Contact> contact(NodeId id) {
-        Contact heard = new Contact(Duration.ofMillis(420), Optional.of(Duration.ofNanos(1_500_000)));
-        return id.equals(SELF) ? Optional.empty() : Optional.of(heard);
+                id(number),
+                "node-" + number,
+                number == 1 ? "rack-1" : "",
+                number,
+                new NodeAddress("127.0.0.1", 3000 + number, 4000 + number, 5000 + number),
+                state,
+                5,
+                owner,
+                owner ? 0.5 : 0,
+                number == 1 ? 12 : -1,
+                number == 1 ? 3_400_000 : -1,
+                number == 1
+                        ? Optional.empty()
+                        : Optional.of(new Contact(Duration.ofMillis(2_500), Optional.of(roundTrip))));
     }
 
     @Override
@@ -225,22 +271,27 @@ final class FakeCluster implements KeplerCluster, ClusterAdmin {
     }
 
     @Override
-    public ClusterViews views() {
+    public FakeViews views() {
         return views;
     }
 
     @Override
-    public ClusterRepair repair() {
+    public FakeRepair repair() {
         return repair;
     }
 
     @Override
     public CompletableFuture<List<ChunkId>> chunksAsync(String bucket, String key, long from, int limit) {
-        return answer(() -> LongStream.range(from, Math.min(3, from + limit))
-                .mapToObj(place -> ChunkId.of(ByteBuffer.wrap((bucket + key + place).getBytes(UTF_8))))
-                .toList());
+        return answer(() -> {
+            bucket(bucket).stored(key);
+            return LongStream.range(from, Math.min(3, from + limit))
+                    .mapToObj(place -> ChunkId.of(ByteBuffer.wrap((bucket + key + place).getBytes(UTF_8))))
+                    .toList();
+        });
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        closed = true;
+    }
 }

@@ -1,15 +1,15 @@
-package io.keplerfs.gateway.http;
+package io.keplerfs.admin;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
-import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
@@ -19,60 +19,73 @@ import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeSet;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One bucket of {@link FakeCluster}. */
-final class FakeBucket implements Bucket {
+public final class FakeBucket implements Bucket {
+    /** The version that has won each conflict. */
+    public static final VersionId WINNER = new VersionId(new UUID(9, 9));
+
     /** Order of the UTF-8 bytes, as in the listings of a real bucket. */
     private static final Comparator<String> BYTE_ORDER = (one, other) ->
             Arrays.compareUnsigned(one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8));
 
-    record Stored(FileInfo info, byte[] content) {}
+    public record Stored(FileInfo info, byte[] content) {}
 
-    final NavigableMap<String, Stored> files = new ConcurrentSkipListMap<>(BYTE_ORDER);
-    private final Map<String, Stored> conflicts = new ConcurrentSkipListMap<>();
-    final Map<String, Long> tokens = new ConcurrentHashMap<>();
-    final List<Throwable> brokenUploads = new CopyOnWriteArrayList<>();
+    public final NavigableMap<String, Stored> files = new ConcurrentSkipListMap<>(BYTE_ORDER);
+    private final Map<String, Stored> conflicts = new ConcurrentSkipListMap<>(BYTE_ORDER);
+    private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+    private final Set<String> brokenOff = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> tokens = new ConcurrentHashMap<>();
+    public final List<Throwable> brokenUploads = new CopyOnWriteArrayList<>();
     private final FakeCluster cluster;
     private final String name;
 
     /** Options and stream of the last calls, for tests. */
-    volatile @Nullable PutOptions lastPut;
+    public volatile @Nullable PutOptions lastPut;
 
-    volatile @Nullable GetOptions lastGet;
-    volatile @Nullable DeleteOptions lastDelete;
-    volatile @Nullable ListOptions lastList;
-    volatile @Nullable InputStream lastContent;
+    public volatile @Nullable GetOptions lastGet;
+    public volatile @Nullable DeleteOptions lastDelete;
+    public volatile @Nullable ListOptions lastList;
+    public volatile @Nullable InputStream lastContent;
+    public volatile @Nullable Path lastSource;
 
     /** Wraps every stream a snapshot opens. */
-    volatile UnaryOperator<InputStream> reading = in -> in;
+    public volatile UnaryOperator<InputStream> reading = in -> in;
 
     /** Reads the content of every streamed put. */
-    volatile ContentReader writing = InputStream::readAllBytes;
+    public volatile ContentReader writing = InputStream::readAllBytes;
 
     @FunctionalInterface
-    interface ContentReader {
+    public interface ContentReader {
         byte[] read(InputStream content) throws IOException;
     }
 
@@ -81,9 +94,25 @@ final class FakeBucket implements Bucket {
         this.name = name;
     }
 
+    /** Makes reads of this key return damaged content. */
+    public void damage(String key) {
+        damaged.add(key);
+    }
+
+    /** Makes reads of this key fail after half of the bytes. */
+    public void breakOff(String key) {
+        brokenOff.add(key);
+    }
+
     @Override
     public String name() {
         return name;
+    }
+
+    @Override
+    public FileInfo put(String key, Path source, PutOptions options) throws IOException {
+        lastSource = source;
+        return Bucket.super.put(key, source, options);
     }
 
     @Override
@@ -130,9 +159,9 @@ final class FakeBucket implements Bucket {
                 options.metadata(),
                 FakeCluster.NOW,
                 Optional.empty());
-        files.put(key, new Stored(info, content));
-        List<io.keplerfs.values.NodeId> owners = List.of(FakeCluster.SELF, FakeCluster.OTHER);
-        return info.withReceipt(new Receipt(options.durability(), 1, owners, List.of(FakeCluster.OTHER)));
+        files.put(key, new Stored(info, content.clone()));
+        List<NodeId> owners = List.of(FakeCluster.SELF, FakeCluster.OTHER);
+        return info.withReceipt(new Receipt(options.durability(), 2, owners, List.of(FakeCluster.OTHER)));
     }
 
     private void check(String key, Optional<String> ifMatch, long token) throws PreconditionFailedException {
@@ -149,14 +178,18 @@ final class FakeBucket implements Bucket {
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
         return cluster.answer(() -> {
-            cluster.requireBucket(name);
             lastGet = options;
-            Stored stored = files.get(key);
-            if (stored == null) {
-                throw new NotFoundException("there is no file " + name + "/" + key);
-            }
-            return new Snapshot(stored);
+            return new Snapshot(stored(key));
         });
+    }
+
+    Stored stored(String key) throws KeplerException {
+        cluster.requireBucket(name);
+        Stored stored = files.get(key);
+        if (stored == null) {
+            throw new NotFoundException("there is no file " + name + "/" + key);
+        }
+        return stored;
     }
 
     private final class Snapshot implements FileSnapshot {
@@ -176,7 +209,16 @@ final class FakeBucket implements Bucket {
             if (offset < 0 || length < 0 || offset + length > stored.content().length) {
                 throw new IllegalArgumentException("range " + offset + "+" + length + " is not within the file");
             }
-            return reading.apply(new ByteArrayInputStream(stored.content(), (int) offset, (int) length));
+            byte[] content = stored.content();
+            if (damaged.contains(info().key())) {
+                content = content.clone();
+                content[0] ^= 1;
+            }
+            if (brokenOff.contains(info().key())) {
+                return new SequenceInputStream(
+                        new ByteArrayInputStream(content, (int) offset, (int) length / 2), new Failing());
+            }
+            return reading.apply(new ByteArrayInputStream(content, (int) offset, (int) length));
         }
 
         @Override
@@ -201,7 +243,7 @@ final class FakeBucket implements Bucket {
     }
 
     /** Adds a conflict with this version as the loser. */
-    void addConflict(FileInfo loser, byte[] content) {
+    public void addConflict(FileInfo loser, byte[] content) {
         conflicts.put(loser.key() + "/" + loser.version(), new Stored(loser, content));
     }
 
@@ -237,11 +279,12 @@ final class FakeBucket implements Bucket {
             public CompletableFuture<ConflictPage> listPageAsync(ListOptions options) {
                 return cluster.answer(() -> {
                     lastList = options;
-                    List<Conflict> page = conflicts.values().stream()
-                            .map(lost -> new Conflict(
-                                    lost.info(), Optional.of(lost.info().version()), Instant.EPOCH))
+                    List<String> names = namesFrom(conflicts.keySet().stream(), options);
+                    List<Conflict> page = names.stream()
+                            .limit(pageSize(options))
+                            .map(lost -> new Conflict(conflicts.get(lost).info(), Optional.of(WINNER), Instant.EPOCH))
                             .toList();
-                    return new ConflictPage(page, Optional.of("a/b/" + page.size()));
+                    return new ConflictPage(page, next(names, options));
                 });
             }
 
@@ -274,38 +317,51 @@ final class FakeBucket implements Bucket {
     }
 
     private ListPage page(ListOptions options) {
+        Map<String, Optional<FileInfo>> entries = new LinkedHashMap<>();
+        files.forEach((key, stored) -> {
+            Optional<String> folder = folderOf(key, options);
+            entries.put(folder.orElse(key), folder.isPresent() ? Optional.empty() : Optional.of(stored.info()));
+        });
+        List<String> names = namesFrom(entries.keySet().stream(), options);
         List<FileInfo> found = new ArrayList<>();
-        TreeSet<String> prefixes = new TreeSet<>(BYTE_ORDER);
-        for (Stored stored : files.values()) {
-            String key = stored.info().key();
-            if (!key.startsWith(options.prefix())
-                    || options.after()
-                            .filter(after -> BYTE_ORDER.compare(key, after) <= 0)
-                            .isPresent()) {
-                continue;
-            }
-            int fold = options.delimiter()
-                    .map(delimiter -> key.indexOf(delimiter, options.prefix().length()))
-                    .orElse(-1);
-            if (found.size() + prefixes.size() == options.pageSize()) {
-                return new ListPage(found, List.copyOf(prefixes), Optional.of(lastOf(found, prefixes)));
-            }
-            if (fold >= 0) {
-                prefixes.add(key.substring(
-                        0, fold + options.delimiter().orElseThrow().length()));
-            } else {
-                found.add(stored.info());
-            }
+        List<String> folders = new ArrayList<>();
+        names.stream()
+                .limit(pageSize(options))
+                .forEach(entry -> entries.get(entry).ifPresentOrElse(found::add, () -> folders.add(entry)));
+        return new ListPage(found, folders, next(names, options));
+    }
+
+    private static Optional<String> folderOf(String key, ListOptions options) {
+        return options.delimiter().flatMap(delimiter -> {
+            int fold = key.indexOf(delimiter, options.prefix().length());
+            return fold < 0 ? Optional.empty() : Optional.of(key.substring(0, fold + delimiter.length()));
+        });
+    }
+
+    /** The names of this page and of all later ones. */
+    private static List<String> namesFrom(Stream<String> all, ListOptions options) {
+        return all.filter(entry -> entry.startsWith(options.prefix()))
+                .filter(entry -> BYTE_ORDER.compare(entry, options.after().orElse("")) > 0)
+                .toList();
+    }
+
+    private int pageSize(ListOptions options) {
+        return Math.min(options.pageSize(), cluster.maxPageSize);
+    }
+
+    private Optional<String> next(List<String> names, ListOptions options) {
+        return names.size() > pageSize(options) ? Optional.of(names.get(pageSize(options) - 1)) : Optional.empty();
+    }
+
+    private static final class Failing extends InputStream {
+        @Override
+        public int read() throws IOException {
+            throw new UnavailableException("every owner went away");
         }
-        return new ListPage(found, List.copyOf(prefixes), Optional.empty());
-    }
 
-    private static String lastOf(List<FileInfo> found, TreeSet<String> prefixes) {
-        return found.isEmpty() ? prefixes.last() : found.get(found.size() - 1).key();
-    }
-
-    boolean reads(Consistency consistency) {
-        GetOptions last = lastGet;
-        return last != null && last.consistency() == consistency;
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            return read();
+        }
     }
 }
