@@ -20,9 +20,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,9 +67,35 @@ final class ExternalChunks implements ChunkBytes {
             log.warn("the chunk storage has lost nothing, so {} is ignored and removed", directory.lossFile());
             directory.removeLossFile();
         }
+        moveFilesToStorage();
         removeEmptyFolders();
         storage.measure();
         return lost;
+    }
+
+    /** A release that knows no storage opens the directory while it has no chunks, and then writes them as files. */
+    private void moveFilesToStorage() throws IOException {
+        for (int slice = 0; slice < Store.SLICES; slice++) {
+            Path folder = directory.chunks().resolve(prefix(slice));
+            if (Files.isDirectory(folder)) {
+                try (Stream<Path> files = Files.walk(folder)) {
+                    for (Path file : files.filter(Files::isRegularFile).toList()) {
+                        moveIfSound(file);
+                    }
+                }
+            }
+        }
+    }
+
+    private void moveIfSound(Path file) throws IOException {
+        if (String.valueOf(file.getFileName()).length() == 2 * ChunkId.BYTES) {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+            ChunkId id = ChunkId.of(bytes.duplicate());
+            if (file.endsWith(id.toString())) {
+                store(id, bytes);
+                Files.delete(file);
+            }
+        }
     }
 
     /** A release that knows no storage then refuses the directory, instead of counting each chunk as lost. */

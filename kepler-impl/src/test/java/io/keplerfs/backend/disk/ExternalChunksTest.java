@@ -188,6 +188,27 @@ class ExternalChunksTest {
     }
 
     @Test
+    void chunksThatAnOlderReleaseWroteAsFilesMoveToTheStorage(@TempDir Path aside) throws IOException {
+        open(storage).close();
+        // That release does not look at the claim.
+        Path claim = Files.move(directory.resolve("chunk-storage"), aside.resolve("claim"));
+        Path damaged;
+        try (DiskStore older = open(null)) {
+            stored(older, BYTES);
+            damaged = Files.write(DiskFixture.fileOf(directory, stored(older, new byte[] {1})), new byte[] {2});
+        }
+        Files.move(claim, directory.resolve("chunk-storage"));
+
+        try (DiskStore store = open(storage)) {
+            assertReadable(store);
+        }
+
+        assertThat(storage.chunks).containsOnlyKeys(StorageClaim.ID, ID);
+        assertThat(DiskFixture.fileOf(directory, ID)).doesNotExist();
+        assertThat(damaged).exists();
+    }
+
+    @Test
     void aDirectoryWithChunkFilesTakesNoStorage() throws IOException {
         try (DiskStore store = open(null)) {
             stored(store, BYTES);
