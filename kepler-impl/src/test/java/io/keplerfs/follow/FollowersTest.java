@@ -31,6 +31,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -44,6 +45,9 @@ class FollowersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final MirrorOptions OPTIONS = MirrorOptions.defaults().withHistory(false);
     private static final byte[] CONTENT = {1};
+
+    /** A put that a busy machine stalls for a second needs further rounds. */
+    private static final int MAX_STALLED_PUTS = 3;
 
     private static Mirrors mirrors(KeplerCluster cluster) {
         return ClusterAdmin.of(cluster).mirrors();
@@ -158,7 +162,12 @@ class FollowersTest {
             cluster.bucket("followed").put("first", CONTENT);
             await().atMost(PATIENCE).until(() -> copy.exists("first"));
 
-            assertThat(messagesOfAPut(with)).isPositive().isEqualTo(messagesOfAPut(without));
+            long usual = Collections.min(messagesOfEachPut(without));
+            assertThat(usual).isPositive();
+            assertThat(messagesOfEachPut(with))
+                    .filteredOn(messages -> messages != usual)
+                    .as("puts that did not take %d messages", usual)
+                    .hasSizeLessThanOrEqualTo(MAX_STALLED_PUTS);
 
             FollowerStatus status = mirrors(cluster).list().get(0);
             KeplerNode holder = source.nodes.stream()
@@ -183,14 +192,12 @@ class FollowersTest {
         return "unfollowed-key-" + number + ".bin";
     }
 
-    /** The cheapest of the twenty puts counts, because one that stalls for a second needs further rounds. */
-    private static long messagesOfAPut(Queue<String> requests) {
+    private static List<Long> messagesOfEachPut(Queue<String> requests) {
         return IntStream.range(0, 20)
-                .mapToLong(number -> requests.stream()
+                .mapToObj(number -> requests.stream()
                         .filter(message -> message.contains(unfollowedKey(number)))
                         .count())
-                .min()
-                .orElseThrow();
+                .toList();
     }
 
     /** Three nodes, whose requests to each other go into the queue. */

@@ -675,9 +675,11 @@ class InMemoryClusterTest {
         nodes.add(late);
 
         CompletableFuture<Bucket> created = late.cluster().createBucketAsync("late");
+        assertThat(created).isNotDone();
         network.unite();
 
-        assertThat(created).succeedsWithin(Duration.ofSeconds(5));
+        // VirtualTimeLimitsTest checks how long that takes.
+        assertThat(created).succeedsWithin(Duration.ofSeconds(60));
         assertThat(nodes.get(0).cluster().buckets())
                 .extracting(BucketInfo::name)
                 .contains("late");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both times come from timers of the follower, and leave a busy machine more than five seconds. */
+/** Prints the lag and the gap of real processes. {@code VirtualTimeLimitsTest} checks their limits. */
 @Tag("long")
 class FollowerIT {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -64,8 +64,6 @@ class FollowerIT {
 
                 System.out.println("longest lag of a quiet bucket " + longestLag + ", gap after kill -9 " + gap);
                 assertThat(copy.get("before")).containsExactly(1);
-                assertThat(longestLag).isLessThan(Duration.ofSeconds(15));
-                assertThat(gap).isLessThan(Duration.ofSeconds(20));
             }
         }
     }

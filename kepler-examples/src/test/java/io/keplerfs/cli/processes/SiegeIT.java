@@ -44,6 +44,13 @@ class SiegeIT {
     private static final String LARGE = "0123456789".repeat(3_000_000);
     private static final String UNFINISHED = "GET / HTTP/1.1\r\nX: " + "x".repeat(30_000);
 
+    private static final int PROBES = 20;
+
+    /** A stall of the machine delays the one answer that is under way. A siege that gets through delays many. */
+    private static final int MAX_SLOW_ANSWERS = 3;
+
+    private record Answer(String path, Duration time) {}
+
     @TempDir
     Path home;
 
@@ -87,14 +94,16 @@ class SiegeIT {
                     ByteBuffer.allocate(10 << 20).putInt(10 << 20).array());
             assertThat(metric(siege, "requests_in_flight")).isEqualTo(601);
 
-            assertAnswersWithinASecond(siege);
+            assertPrompt(probe(siege, PROBES));
             daemons.join("node-b");
             assertLargeFilesPass(siege);
             daemons.awaitSettled();
+            List<Answer> answers = probe(siege, PROBES);
             await().atMost(Daemons.PATIENCE).until(() -> {
-                assertAnswersWithinASecond(siege);
+                answers.addAll(probe(siege, 1));
                 return dripped.isDone();
             });
+            assertPrompt(answers);
 
             assertThat(Siege.response(uploads.get(499))).startsWith("HTTP/1.1 408 ");
             assertUnharmed(daemons.a(), siege);
@@ -151,7 +160,7 @@ class SiegeIT {
                     .until(() -> metric(siege, "evicted_connections_total") > 9000);
 
             assertLargeFilesPass(siege);
-            assertAnswersWithinASecond(siege);
+            assertPrompt(probe(siege, PROBES));
             assertUnharmed(node, siege);
         }
     }
@@ -172,14 +181,22 @@ class SiegeIT {
         assertThat(siege.call("PUT " + FILES + "large", LARGE)).startsWith(OK);
     }
 
-    /** A busy machine may delay some answers by seconds. A siege would delay all of them, or one until a timeout. */
-    private static void assertAnswersWithinASecond(Siege siege) {
-        for (String path : List.of("/health/live", FILES + "small")) {
-            await(path + " within a second")
-                    .pollDelay(Duration.ZERO)
-                    .atMost(Http.AT_ONCE)
-                    .until(() -> timeOfGet(siege, path), time -> time.compareTo(Duration.ofSeconds(1)) < 0);
+    private static List<Answer> probe(Siege siege, int times) throws IOException {
+        List<Answer> answers = new ArrayList<>();
+        for (int i = 0; i < times; i++) {
+            for (String path : List.of("/health/live", FILES + "small")) {
+                answers.add(new Answer(path, timeOfGet(siege, path)));
+            }
         }
+        return answers;
+    }
+
+    private static void assertPrompt(List<Answer> answers) {
+        assertThat(answers)
+                .filteredOn(answer -> answer.time().toSeconds() >= 1)
+                .as("the answers among %d that took a second", answers.size())
+                .hasSizeLessThanOrEqualTo(MAX_SLOW_ANSWERS)
+                .allMatch(answer -> answer.time().compareTo(Http.AT_ONCE) < 0, "waited for no timeout");
     }
 
     private static Duration timeOfGet(Siege siege, String path) throws IOException {

@@ -9,12 +9,15 @@ import io.keplerfs.cluster.replication.UploadReferences;
 import io.keplerfs.sim.Figure;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,30 +28,33 @@ class HugeUploadTest {
     private static final int TERABYTE = 250_000;
     private static final VersionId UPLOAD = new VersionId(new UUID(1, 1));
 
+    /** Instructions of the virtual machine of SQLite. A transaction of the release takes 33,000. */
+    private static final long MAX_STEPS = 150_000;
+
     @TempDir
     private Path root;
 
     @Test
     void otherWritesGoOn() throws Exception {
-        othersWaitLessThanASecond(TERABYTE / 10);
+        confirmAndRelease(TERABYTE / 10);
     }
 
     @Test
     void otherWritesGoOnBesideATerabyte() throws Exception {
-        othersWaitLessThanASecond(TERABYTE);
+        confirmAndRelease(TERABYTE);
     }
 
-    private void othersWaitLessThanASecond(int chunks) throws Exception {
+    private void confirmAndRelease(int chunks) throws Exception {
         try (DiskStore store = DiskStore.open(DiskFixture.withoutCheckpoints(root))) {
             done(store.write(tables -> {
                 fill(((SqlTransaction) tables).sql(), chunks);
                 return true;
             }));
 
-            othersGoOn("confirm", store, chunks, UploadReferences.confirm(store, List.of(UPLOAD)));
+            othersGoOn("confirm", store, chunks, UploadReferences.confirm(limited(store), List.of(UPLOAD)));
             assertThat(count(store, "REF")).isEqualTo(chunks);
 
-            othersGoOn("release", store, chunks, release(store));
+            othersGoOn("release", store, chunks, release(limited(store)));
             assertThat(count(store, "DROPPED")).isEqualTo(chunks);
         }
     }
@@ -87,8 +93,32 @@ class HugeUploadTest {
                 waits.get(waits.size() - 1).toMillis());
 
         assertThat(waits).hasSizeGreaterThan(chunks / 1_000);
-        // A write may wait a second. The median hides those that a busy machine delays.
-        assertThat(waits.get(waits.size() / 2)).isLessThan(Duration.ofSeconds(1));
+    }
+
+    /** Another write waits for one transaction of the upload. So each must do little work, whatever the size of the file. */
+    private static Store limited(Store store) {
+        return (Store) Proxy.newProxyInstance(
+                Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+                    assertThat(method.getName()).isEqualTo("write");
+                    @SuppressWarnings("unchecked")
+                    var work = (Function<Store.Transaction, Object>) arguments[0];
+                    AtomicLong steps = new AtomicLong();
+                    return store.write(tables -> counting(steps, tables, work)).thenApply(result -> {
+                        assertThat(steps)
+                                .as("steps of SQLite in one transaction")
+                                .hasValueLessThan(MAX_STEPS);
+                        return result;
+                    });
+                });
+    }
+
+    private static Object counting(
+            AtomicLong steps, Store.Transaction tables, Function<Store.Transaction, Object> work) {
+        ((SqlTransaction) tables).sql().stopWhen(done -> {
+            steps.set(done);
+            return false;
+        });
+        return work.apply(tables);
     }
 
     /** Releases in the steps that other nodes ask for. */

@@ -28,7 +28,6 @@ import java.util.stream.IntStream;
 
 /** Runs the production {@link BucketFollower} and {@link Lease} on simulated nodes, as {@code TargetFollower} does on real ones. */
 final class SimFollowers {
-    private static final Duration TTL = Duration.ofSeconds(12);
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
     private static final int KEYS_AT_ONCE = 3;
 
@@ -38,6 +37,9 @@ final class SimFollowers {
 
     /** Is added to the time of the cluster, so that the work of each hour or week becomes due. */
     Duration skipped = Duration.ZERO;
+
+    /** Of the leases. The known seeds of the planted bugs depend on this value. */
+    Duration ttl = Duration.ofSeconds(12);
 
     SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
         this.threads = threads;
@@ -74,7 +76,7 @@ final class SimFollowers {
     private void hold(Lease lease, BucketFollower.Setup setup) throws InterruptedException {
         AtomicBoolean isOver = new AtomicBoolean();
         threads.start(threads.life(), () -> {
-            for (threads.sleep(TTL.dividedBy(3)); !isOver.get(); threads.sleep(TTL.dividedBy(3))) {
+            for (threads.sleep(ttl.dividedBy(3)); !isOver.get(); threads.sleep(ttl.dividedBy(3))) {
                 try {
                     lease.renew();
                 } catch (KeplerException failed) {
@@ -105,7 +107,7 @@ final class SimFollowers {
     }
 
     /** The package of the lease keeps its clock to itself. */
-    private static Lease acquire(Bucket system, Target target, String node, TargetLink link) throws Exception {
+    private Lease acquire(Bucket system, Target target, String node, TargetLink link) throws Exception {
         Class<?> type = Class.forName("io.keplerfs.lock.LeaseEnvironment");
         Object environment = Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {
@@ -118,7 +120,7 @@ final class SimFollowers {
                 });
         Method acquire = Lease.class.getDeclaredMethod("acquire", Bucket.class, String.class, LeaseOptions.class, type);
         acquire.setAccessible(true);
-        LeaseOptions options = LeaseOptions.of(node, TTL).withPatience(Duration.ofDays(1));
+        LeaseOptions options = LeaseOptions.of(node, ttl).withPatience(Duration.ofDays(1));
         try {
             return (Lease) acquire.invoke(null, system, SystemBucket.lease(target.name()), options, environment);
         } catch (InvocationTargetException failed) {
