@@ -57,7 +57,7 @@
                       if:set="is.clone" failifexecutionfails="false">
                   <arg line="--git-dir=.git rev-parse --revs-only HEAD"/>
                 </exec>
-                <concat destfile="${project.build.outputDirectory}/io/keplerfs/text/kepler-release.txt">
+                <concat destfile="${project.build.directory}/kepler-release.txt">
                   <string value="${project.version} ${of.archive} ${of.clone}"/>
                   <filterchain>
                     <striplinebreaks/>
@@ -65,6 +65,11 @@
                     <replaceregex pattern=" .*" replace=""/>
                   </filterchain>
                 </concat>
+                <!-- A touched file would make a new jar, for which Maven compiles the other modules again. -->
+                <property name="package" location="${project.build.outputDirectory}/io/keplerfs/text"/>
+                <copy todir="${package}" overwrite="true">
+                  <fileset file="${project.build.directory}/kepler-release.txt"><different targetdir="${package}"/></fileset>
+                </copy>
               </target>
             </configuration>
           </execution>
