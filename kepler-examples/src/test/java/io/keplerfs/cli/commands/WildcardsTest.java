@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class WildcardsTest {
     @Test
@@ -30,14 +30,14 @@ class WildcardsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"demo", "rebuild"})
+    @CsvSource({"demo,--small", "rebuild,--list"})
     @EnabledOnOs(OS.WINDOWS)
-    void aListOfLocalPathsGetsEveryMatch(String command, @TempDir Path directory) throws IOException {
+    void aListOfLocalPathsGetsEveryMatch(String command, String option, @TempDir Path directory) throws IOException {
         Path a = Files.createFile(directory.resolve("a"));
         Path b = Files.createFile(directory.resolve("b"));
 
         List<Path> paths = Terminal.model()
-                .parseArgs(command, directory + "/*", "c", "--json", directory + "/?")
+                .parseArgs(command, directory + "/*", "c", option, directory + "/?")
                 .subcommand()
                 .matchedPositional(0)
                 .getValue();
