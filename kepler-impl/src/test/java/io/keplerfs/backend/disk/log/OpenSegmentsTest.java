@@ -11,10 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class OpenSegmentsTest {
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a deleted file may keep its name while it is open")
     void aSegmentThatIsDeletedWhileAReaderOpensItDoesNotStayOpen(@TempDir Path directory) throws IOException {
         Files.write(LogFile.segment(directory, 7), new byte[100]);
         List<FileChannel> opened = new ArrayList<>();
