@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Stack;
@@ -16,22 +15,27 @@ import java.util.stream.Stream;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 
 /** Expands {@code *} and {@code ?} in the last part of local paths on Windows. No shell does that there, and no file has them in its name. */
 public final class Wildcards implements IParameterPreprocessor {
     /** For picocli. */
     public Wildcards() {}
 
-    /** Expands the arguments up to the next option. The parameter must take them all at once, so its arity must be open. */
+    /** Adds the matches of the next argument to a list of paths. Picocli would miscount positions if they went back on the stack. */
     @Override
     public boolean preprocess(Stack<String> rest, CommandSpec command, ArgSpec parameter, Map<String, Object> info) {
-        List<String> paths = new ArrayList<>();
-        while (!rest.isEmpty() && !rest.peek().startsWith("-")) {
-            paths.addAll(expand(rest.pop()));
+        if (File.separatorChar != '\\') {
+            return false;
         }
-        Collections.reverse(paths);
-        rest.addAll(paths);
-        return false;
+        List<Path> paths = new ArrayList<>(parameter.<List<Path>>getValue());
+        try {
+            matches(rest.pop()).forEach(match -> paths.add(PathText.argument(match)));
+        } catch (IllegalArgumentException noPath) {
+            throw new ParameterException(command.commandLine(), "no such file: " + noPath.getMessage(), noPath);
+        }
+        parameter.setValue(paths);
+        return true;
     }
 
     static List<String> expand(String path) {

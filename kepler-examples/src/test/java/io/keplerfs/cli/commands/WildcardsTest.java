@@ -39,7 +39,9 @@ class WildcardsTest {
         List<Path> paths = Terminal.model()
                 .parseArgs(command, directory + "/*", "c", option, directory + "/?")
                 .subcommand()
-                .matchedPositional(0)
+                .commandSpec()
+                .positionalParameters()
+                .get(0)
                 .getValue();
 
         assertThat(paths).containsExactly(a, b, Path.of("c"), a, b);
