@@ -21,6 +21,8 @@ module io.keplerfs {
             io.keplerfs.cli,
             io.keplerfs.impl;
     exports io.keplerfs.values;
+    exports io.keplerfs.work to
+            io.keplerfs.impl;
 
     opens io.keplerfs.junit to
             org.junit.platform.commons;

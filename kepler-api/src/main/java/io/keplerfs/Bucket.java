@@ -165,22 +165,11 @@ public interface Bucket {
             return source;
         }
         FileInfo copy = join(to, List.of(Piece.of(source)), options);
-        try {
-            delete(
-                    from,
-                    DeleteOptions.ifMatch(source.etag())
-                            .withDurability(options.durability())
-                            .withTimeout(options.timeout()));
-        } catch (PreconditionFailedException changed) {
-            throw new PreconditionFailedException(
-                    name() + "/" + to + " is written, but somebody has replaced or deleted " + from + " meanwhile",
-                    changed);
-        } catch (UnavailableException | ForbiddenException | IndeterminateException failure) {
-            throw new IndeterminateException(
-                    name() + "/" + to + " is written, but " + from + " may still exist. Its delete failed: "
-                            + failure.getMessage(),
-                    copy.version(),
-                    failure);
+        DeleteOptions delete =
+                DeleteOptions.defaults().withDurability(options.durability()).withTimeout(options.timeout());
+        Optional<PartialMove> partial = PartialMove.deleteSource(this, source, delete);
+        if (partial.isPresent()) {
+            throw partial.get().toException(from, name() + "/" + to, copy.version());
         }
         return copy;
     }

@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Sends one local file in parts. Confined to the calling thread, which also tells the progress. */
 final class PartSender {
@@ -137,19 +139,18 @@ final class PartSender {
     }
 
     private void finishFirst(PartUpload upload) throws IOException {
-        Retries retries = new Retries();
-        while (true) {
-            int part = running.getFirst().part();
-            try {
-                note(awaitFirst());
-                return;
-            } catch (KeplerException failure) {
-                if (!retries.pauseAfter(failure)) {
-                    // Whatever has become of the part, the file was not written.
-                    throw mayPass(failure) ? stopped(failure) : failure;
+        int part = running.getFirst().part();
+        try {
+            note(new Retries().call(() -> {
+                // An attempt that has failed has left the queue.
+                if (running.isEmpty() || running.getFirst().part() != part) {
+                    running.addFirst(start(upload, part));
                 }
-                running.addFirst(start(upload, part));
-            }
+                return awaitFirst();
+            }));
+        } catch (KeplerException failure) {
+            // Whatever has become of the part, the file was not written.
+            throw mayPass(failure) ? stopped(failure) : failure;
         }
     }
 
@@ -206,25 +207,20 @@ final class PartSender {
         }
     }
 
-    private FileInfo complete(PartUpload upload) throws KeplerException {
-        Retries retries = new Retries();
+    private FileInfo complete(PartUpload upload) throws IOException {
         PutOptions first = options.notesAtEnd()
                 .map(notes -> options.withNotes(notes.get()))
                 .orElse(options)
                 // A node gives a completion up when its client does. It pins every chunk first, which takes far less
                 // than a second per GiB.
                 .withTimeout(options.timeout().plusSeconds(layout.sizeBytes() >> 30));
-        IndeterminateException inDoubt = null;
-        while (true) {
-            try {
-                return upload.complete(
-                        List.copyOf(stored.values()), inDoubt == null ? first : first.retryOf(inDoubt.version()));
-            } catch (KeplerException failure) {
-                inDoubt = failure instanceof IndeterminateException maybe ? maybe : inDoubt;
-                if (!retries.pauseAfter(failure)) {
-                    throw inDoubt == null || failure instanceof PreconditionFailedException ? failure : inDoubt;
-                }
-            }
+        Retries retries = new Retries();
+        try {
+            return retries.call(() -> upload.complete(
+                    List.copyOf(stored.values()),
+                    retries.inDoubt == null ? first : first.retryOf(retries.inDoubt.version())));
+        } catch (KeplerException failure) {
+            throw retries.inDoubt == null || failure instanceof PreconditionFailedException ? failure : retries.inDoubt;
         }
     }
 
@@ -245,22 +241,19 @@ final class PartSender {
     /** Repeats one step until the timeout has passed since its first failure. */
     private final class Retries {
         private OptionalLong firstNanos = OptionalLong.empty();
+        private @Nullable IndeterminateException inDoubt;
 
-        /** Waits for the next attempt. False if there is none. */
-        boolean pauseAfter(KeplerException failure) {
+        <T> T call(Retry.Call<T> step) throws IOException {
+            Retry.Rule rule = (failure, attempt) -> pauseAfter(failure);
+            return new Retry(Integer.MAX_VALUE, time -> Thread.sleep(time.toMillis()), rule).call(step);
+        }
+
+        private Optional<Duration> pauseAfter(IOException failure) {
             long now = System.nanoTime();
             firstNanos = OptionalLong.of(firstNanos.orElse(now));
-            if (!mayPass(failure)
-                    || Duration.ofNanos(now - firstNanos.getAsLong()).compareTo(options.timeout()) > 0) {
-                return false;
-            }
-            try {
-                Thread.sleep(PAUSE.toMillis());
-                return true;
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-                return false;
-            }
+            inDoubt = failure instanceof IndeterminateException maybe ? maybe : inDoubt;
+            boolean hasTime = Duration.ofNanos(now - firstNanos.getAsLong()).compareTo(options.timeout()) <= 0;
+            return mayPass(failure) && hasTime ? Optional.of(PAUSE) : Optional.empty();
         }
     }
 }

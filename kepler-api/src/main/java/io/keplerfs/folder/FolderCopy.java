@@ -2,17 +2,18 @@ package io.keplerfs.folder;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PartialMove;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.function.LongConsumer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +25,6 @@ final class FolderCopy {
     private final FolderOptions options;
     private final Folder source;
     private final Folder target;
-
-    /** Writes one file. */
-    interface Write {
-        FileResult run() throws IOException;
-    }
 
     private enum Mode {
         COPY,
@@ -47,7 +43,8 @@ final class FolderCopy {
     }
 
     /** Skips a file that the options of the puts do not let replace another. */
-    static FileResult unlessPresent(FolderRun run, Folder target, String name, Write write) throws IOException {
+    static FileResult unlessPresent(FolderRun run, Folder target, String name, Retry.Call<FileResult> write)
+            throws IOException {
         boolean keeps = run.options().putOptions().onlyIfAbsent();
         try {
             if (!keeps || !run.options().dryRun() || !target.bucket().exists(target.keyOf(name))) {
@@ -73,10 +70,10 @@ final class FolderCopy {
     /** Returns -1 if the key may write the target, but not list it. */
     private long countOverwrites() throws IOException {
         source.requireSource();
-        StoredFiles files = new StoredFiles(source, options.filter());
+        StoredFiles files = sourceFiles();
         StoredFiles present = new StoredFiles(target, NameFilter.ALL);
         long count = 0;
-        for (FileInfo file = nextOf(files); file != null; file = nextOf(files)) {
+        for (FileInfo file = files.next(); file != null; file = files.next()) {
             try {
                 FileInfo old = present.find(source.nameOf(file));
                 count += old == null || StoredFiles.isMarker(old) || isInInner(target, source, old.key()) ? 0 : 1;
@@ -90,17 +87,8 @@ final class FolderCopy {
         return count;
     }
 
-    private boolean hasNoFile() {
-        StoredFiles files = new StoredFiles(source, options.filter());
-        FileInfo file = nextOf(files);
-        while (file != null && StoredFiles.isMarker(file)) {
-            file = nextOf(files);
-        }
-        return file == null;
-    }
-
     void sync() throws IOException {
-        run.guards().confirmIfEmpty(this::hasNoFile);
+        run.guards().confirmIfEmpty(() -> sourceFiles().hasOnlyMarkers());
         submitAll(Mode.SYNC);
         if (run.awaitRightToDelete()) {
             deleteExtras();
@@ -110,10 +98,10 @@ final class FolderCopy {
     private void submitAll(Mode mode) throws IOException {
         source.requireSource();
         target.requireBucket();
-        run.count(this::count);
-        StoredFiles files = new StoredFiles(source, options.filter());
+        run.count(sizes -> sourceFiles().count(sizes));
+        StoredFiles files = sourceFiles();
         StoredFiles copies = new StoredFiles(target, NameFilter.ALL);
-        for (FileInfo next = nextOf(files); next != null; next = nextOf(files)) {
+        for (FileInfo next = files.next(); next != null; next = files.next()) {
             FileInfo file = next;
             String name = source.nameOf(file);
             FileInfo old = mode == Mode.SYNC ? copies.find(name) : null;
@@ -121,19 +109,9 @@ final class FolderCopy {
         }
     }
 
-    private void count(LongConsumer sizes) {
-        StoredFiles files = new StoredFiles(source, options.filter());
-        for (FileInfo file = nextOf(files); file != null; file = nextOf(files)) {
-            sizes.accept(file.sizeBytes());
-        }
-    }
-
-    private @Nullable FileInfo nextOf(StoredFiles files) {
-        FileInfo file = files.next();
-        while (file != null && isInInner(source, target, file.key())) {
-            file = files.next();
-        }
-        return file;
+    private StoredFiles sourceFiles() {
+        return new StoredFiles(
+                source, name -> options.filter().test(name) && !isInInner(source, target, source.keyOf(name)));
     }
 
     /** Whether a key of the outer folder belongs to the inner one. False if they do not lie in each other like this. */
@@ -167,16 +145,13 @@ final class FolderCopy {
     private FileResult move(String name, FileInfo file) throws IOException {
         FileResult copied = copy(name, file, null);
         if (copied.action() != Action.SKIPPED && !options.dryRun()) {
-            try {
-                source.bucket().delete(file.key(), options.deleteOptions().withIfMatch(file.etag()));
-            } catch (PreconditionFailedException changed) {
-                throw new IOException(
-                        "the target is written, but somebody has replaced or deleted the source meanwhile", changed);
-            } catch (UnavailableException | ForbiddenException refused) {
-                throw new IndeterminateException(
-                        "the target is written, but the source stays. Its delete failed: " + refused.getMessage(),
-                        VersionId.NONE,
-                        refused);
+            Optional<PartialMove> partial = PartialMove.deleteSource(source.bucket(), file, options.deleteOptions());
+            if (partial.isPresent()) {
+                KeplerException failure = partial.get().toException("the source", "the target", VersionId.NONE);
+                // Among the results of a folder, a failed condition means that nothing has changed.
+                throw failure instanceof PreconditionFailedException
+                        ? new IOException(failure.getMessage(), failure.getCause())
+                        : failure;
             }
         }
         return copied;

@@ -3,6 +3,7 @@ package io.keplerfs.folder;
 import io.keplerfs.FileInfo;
 import java.util.Iterator;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredFiles {
     private final Folder folder;
-    private final NameFilter filter;
+    private final Predicate<String> filter;
     private final Iterator<FileInfo> listing;
     private @Nullable FileInfo head;
     private String passed = "";
 
-    StoredFiles(Folder folder, NameFilter filter) {
+    StoredFiles(Folder folder, Predicate<String> filter) {
         this.folder = folder;
         this.filter = filter;
         this.listing = folder.bucket().list(folder.prefix()).iterator();

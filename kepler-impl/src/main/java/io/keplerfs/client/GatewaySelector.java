@@ -1,6 +1,7 @@
 package io.keplerfs.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.work.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,8 +35,8 @@ final class GatewaySelector {
     @GuardedBy("this")
     private int first;
 
-    /** Time until a failed gateway gets its place in the order back, and the length of that time. */
-    private record Penalty(long untilNanos, Duration length) {}
+    /** Time until a failed gateway gets its place in the order back, and how often it has failed in a row. */
+    private record Penalty(long untilNanos, int failures) {}
 
     GatewaySelector(List<Gateway> configured, LongSupplier nanoClock) {
         if (configured.isEmpty()) {
@@ -71,9 +72,9 @@ final class GatewaySelector {
             return; // many calls can see the same failure
         }
         Penalty before = penalties.get(gateway);
-        Duration length =
-                before == null ? FIRST_PENALTY : shorter(before.length().multipliedBy(2), LONGEST_PENALTY);
-        penalties.put(gateway, new Penalty(nanoClock.getAsLong() + length.toNanos(), length));
+        int failures = before == null ? 1 : before.failures() + 1;
+        Duration length = new Backoff(FIRST_PENALTY, LONGEST_PENALTY).after(failures);
+        penalties.put(gateway, new Penalty(nanoClock.getAsLong() + length.toNanos(), failures));
         if (before == null) {
             log.info("gateway {} failed ({}). Others are tried before it for {}", gateway, reason, length);
         }
@@ -83,9 +84,5 @@ final class GatewaySelector {
     private boolean isPenalized(Gateway gateway) {
         Penalty penalty = penalties.get(gateway);
         return penalty != null && penalty.untilNanos() - nanoClock.getAsLong() > 0;
-    }
-
-    private static Duration shorter(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
     }
 }

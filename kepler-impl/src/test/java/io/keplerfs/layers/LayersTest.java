@@ -42,27 +42,18 @@ class LayersTest {
     private static final List<String> API = List.of("values", "spi", "admin");
 
     /** The packages of kepler-api that each of them may use. All but {@code values} may also use the root package. */
-    private static final Map<String, List<String>> API_LAYERS = Map.of(
-            "text",
-            List.of(),
-            "values",
-            List.of(),
-            "spi",
-            List.of("values"),
-            "settings",
-            List.of("values", "spi"),
-            "admin",
-            List.of("values"),
-            "lock",
-            List.of("values"),
-            "nio",
-            List.of("values"),
-            "folder",
-            List.of("values"),
-            "profile",
-            List.of(),
-            "jdbc",
-            List.of());
+    private static final Map<String, List<String>> API_LAYERS = Map.ofEntries(
+            entry("work", List.of()),
+            entry("text", List.of()),
+            entry("values", List.of()),
+            entry("spi", List.of("values")),
+            entry("settings", List.of("values", "spi")),
+            entry("admin", List.of("values")),
+            entry("lock", List.of("values")),
+            entry("nio", List.of("values")),
+            entry("folder", List.of("values")),
+            entry("profile", List.of()),
+            entry("jdbc", List.of()));
 
     /** The layers that each layer may use. A layer is a package with its children, and may also use kepler-api. */
     private static final Map<String, List<String>> LAYERS = layers();
@@ -153,11 +144,12 @@ class LayersTest {
         return API_LAYERS.getOrDefault(layer, ENTRY_POINTS.contains(layer) ? List.of("values", "admin") : API);
     }
 
-    /** Every layer may use the readers in {@code text}. */
+    /** Every layer may use the readers in {@code text}, and the retries in {@code work}. */
     private static ArchRule mayUseOnly(String layer, List<String> allowed) {
         String[] forbidden = Stream.concat(LAYERS.keySet().stream(), Stream.of("node"))
                 .filter(name -> !name.equals(layer)
                         && !name.equals("text")
+                        && !name.equals("work")
                         && !allowed.contains(name)
                         && !apiOf(layer).contains(name))
                 .map(name -> "io.keplerfs." + name + "..")

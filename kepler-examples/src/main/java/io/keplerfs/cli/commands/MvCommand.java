@@ -4,12 +4,14 @@ import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PartialMove;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.FolderReport;
 import java.io.IOException;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -55,6 +57,9 @@ public final class MvCommand extends CpCommand {
 
     @Override
     void afterCopy(Bucket bucket, FileInfo source) throws KeplerException {
-        bucket.delete(source.key(), DeleteOptions.defaults().withIfMatch(source.etag()));
+        Optional<PartialMove> partial = PartialMove.deleteSource(bucket, source, DeleteOptions.defaults());
+        if (partial.isPresent()) {
+            throw partial.get().cause(); // the report names the copy among the changes
+        }
     }
 }

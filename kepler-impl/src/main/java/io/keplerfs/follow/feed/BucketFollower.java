@@ -48,8 +48,6 @@ public final class BucketFollower implements AutoCloseable {
     private static final Duration TICK_EVERY = Duration.ofSeconds(10);
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
     private static final Duration QUIET_PAUSE = Duration.ofSeconds(1);
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-    private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
     private static final Duration STOPPED_RETRY = Duration.ofSeconds(30);
     private static final Duration RETRY_FAILED_KEYS = Duration.ofHours(1);
     private static final Duration COMPARE_EVERY = Duration.ofDays(7);
@@ -96,7 +94,7 @@ public final class BucketFollower implements AutoCloseable {
             return Optional.of(runOf(source.orElseThrow(), rule.get()).step(source.orElseThrow(), rule.get()));
         } catch (KeplerException unavailable) {
             log.debug("the follower of {} to {} waits for the cluster", feed.name(), target, unavailable);
-            return isFenced ? Optional.empty() : Optional.of(FIRST_RETRY);
+            return isFenced ? Optional.empty() : Optional.of(Delivery.RETRIES.first());
         }
     }
 
@@ -204,7 +202,7 @@ public final class BucketFollower implements AutoCloseable {
         private boolean isTurnOfComparison;
         private String comparisonProblem = "";
         private Duration pause = SHORTEST_PAUSE;
-        private Duration retryAfter = FIRST_RETRY;
+        private int failuresInARow;
         private long workAtNanos = clock.nanoTime();
         private long tickAtNanos = workAtNanos;
         private long compareAtNanos = workAtNanos;
@@ -225,10 +223,10 @@ public final class BucketFollower implements AutoCloseable {
             }
             if (rule.paused()) {
                 return QUIET_PAUSE;
-            } else if (isDue(workAtNanos)) {
-                workAtNanos = after(attempt(source));
+            } else if (clock.isDue(workAtNanos)) {
+                workAtNanos = clock.after(attempt(source));
             }
-            if (isDue(saveAtNanos)) {
+            if (clock.isDue(saveAtNanos)) {
                 save();
             }
             // Each step looks at the rule, so a pause or a resume needs no longer than this.
@@ -241,7 +239,7 @@ public final class BucketFollower implements AutoCloseable {
             try {
                 String ofDelivery = work(source).problem();
                 report(comparisonProblem.isEmpty() ? Excerpt.ofMessage(ofDelivery) : comparisonProblem, false);
-                retryAfter = FIRST_RETRY;
+                failuresInARow = 0;
                 return pause;
             } catch (OperatorNeededException stop) {
                 closeDelivery();
@@ -254,17 +252,16 @@ public final class BucketFollower implements AutoCloseable {
                 }
                 log.debug("the follower of {} to {} has failed", feed.name(), target, failure);
                 report(describe(failure), false);
-                Duration wait = state.changes > changesBefore ? FIRST_RETRY : retryAfter;
-                retryAfter = Times.min(wait.multipliedBy(2), LONGEST_RETRY);
-                return wait;
+                failuresInARow = state.changes > changesBefore ? 1 : failuresInARow + 1;
+                return Delivery.RETRIES.after(failuresInARow);
             }
         }
 
         private Delivery work(BucketInfo source) throws IOException, InterruptedException {
             Delivery open = open(source);
-            if (isDue(tickAtNanos)) {
+            if (clock.isDue(tickAtNanos)) {
                 open.tick(source);
-                tickAtNanos = after(TICK_EVERY);
+                tickAtNanos = clock.after(TICK_EVERY);
             }
             Batch current = batch == null ? next(open) : batch;
             batch = current;
@@ -319,7 +316,7 @@ public final class BucketFollower implements AutoCloseable {
         }
 
         private boolean isComparisonDue() {
-            return state.comparing.isPresent() && state.complete.isPresent() && isDue(compareAtNanos);
+            return state.comparing.isPresent() && state.complete.isPresent() && clock.isDue(compareAtNanos);
         }
 
         private Batch fromFeed(Delivery open) throws IOException {
@@ -382,7 +379,7 @@ public final class BucketFollower implements AutoCloseable {
                 throw stop;
             } catch (IOException | UncheckedIOException failure) {
                 comparisonProblem = Excerpt.ofMessage("the comparison has failed: " + describe(failure));
-                compareAtNanos = after(LONGEST_RETRY);
+                compareAtNanos = clock.after(Delivery.RETRIES.longest());
                 return new Batch(List.of(), () -> {});
             }
             comparisonProblem = "";
@@ -496,7 +493,7 @@ public final class BucketFollower implements AutoCloseable {
             state.failedKeys = failed.size();
             state.node = setup.node;
             write(SystemBucket.state(target, feed.name()), state.toBytes());
-            saveAtNanos = after(SAVE_EVERY);
+            saveAtNanos = clock.after(SAVE_EVERY);
         }
 
         private void closeDelivery() {
@@ -505,14 +502,6 @@ public final class BucketFollower implements AutoCloseable {
                 present.close();
             }
         }
-    }
-
-    private long after(Duration time) {
-        return clock.nanoTime() + time.toNanos();
-    }
-
-    private boolean isDue(long nanos) {
-        return clock.nanoTime() - nanos >= 0;
     }
 
     /** An empty text would mean that there is no problem. */

@@ -9,6 +9,7 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.work.Backoff;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +25,9 @@ import java.util.function.Supplier;
  * opens another one for the next attempt, within a minute. Operators read the messages.
  */
 public interface Delivery extends AutoCloseable {
+    /** The pauses before the next attempt. */
+    Backoff RETRIES = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
     /** Opens deliveries. */
     @FunctionalInterface
     interface Factory {

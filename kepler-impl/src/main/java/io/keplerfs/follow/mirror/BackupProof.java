@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import static io.keplerfs.follow.mirror.FileWalk.found;
+
 import com.google.common.io.Closer;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.index.Coverage;
@@ -136,13 +138,13 @@ final class BackupProof implements AutoCloseable {
         if (line.isEmpty()) {
             return coverage.keepsDeleted() || copy.mark().step() > coverage.step()
                     ? Optional.empty()
-                    : finding(key, MirrorCopy.Outcome.EXTRA, "the target has a copy of a file that was deleted");
+                    : found(key, MirrorCopy.Outcome.EXTRA, "the target has a copy of a file that was deleted");
         } else if (line.get().isLeaving()
                 || line.get().identity().equals(copy.identity())
                 || copy.mark().step() > Math.max(line.get().step(), coverage.step())) {
             return Optional.empty();
         }
-        return finding(
+        return found(
                 key,
                 MirrorCopy.Outcome.DIFFERENT,
                 line.get().isRefused()
@@ -173,10 +175,6 @@ final class BackupProof implements AutoCloseable {
         return !later.isEmpty()
                 && !later.get(0).coverage().keepsDeleted()
                 && later.get(0).find(key).map(IndexLine::isLeaving).orElse(true);
-    }
-
-    private static Optional<MirrorCopy.Finding> finding(String key, MirrorCopy.Outcome outcome, String detail) {
-        return Optional.of(new MirrorCopy.Finding(key, outcome, 0, detail));
     }
 
     @Override

@@ -58,7 +58,9 @@ final class ClaimGuard {
         requireOwn(known);
         if (found.isEmpty()) {
             MirrorClaim.requireNoneIn(files);
-            requireEmptySite();
+            Site.forEach(
+                    site::list,
+                    listed -> requireNoFile(listed, source, link.target().name()));
         }
         if (found.isEmpty() || hasGoneBack(known)) {
             // The site may lack any file that it was sent.
@@ -287,18 +289,13 @@ final class ClaimGuard {
         }
     }
 
-    private void requireEmptySite() throws IOException {
-        Optional<String> next = Optional.empty();
-        do {
-            Site.Page page = site.list(next);
-            for (Site.Listed file : page.files()) {
-                if (SiteKeys.ofFile(file.key()).isPresent()) {
-                    throw stop("the bucket at the target has no claim and is not empty: it has '"
-                            + Excerpt.of(file.key()) + "'");
-                }
-            }
-            next = page.next();
-        } while (next.isPresent());
+    static void requireNoFile(Site.Listed listed, BucketInfo source, String target) throws OperatorNeededException {
+        if (SiteKeys.ofFile(listed.key()).isPresent()) {
+            throw stop(
+                    "the bucket at the target has no claim and is not empty: it has '" + Excerpt.of(listed.key()) + "'",
+                    source,
+                    target);
+        }
     }
 
     private OperatorNeededException wentBack(String why) {
@@ -309,7 +306,7 @@ final class ClaimGuard {
         return stop(why, source, link.target().name());
     }
 
-    static OperatorNeededException stop(String why, BucketInfo source, String target) {
+    private static OperatorNeededException stop(String why, BucketInfo source, String target) {
         return new OperatorNeededException(why + ". 'kepler mirror restore " + target + " " + source.name()
                 + "' fetches the target's files, and 'kepler mirror adopt " + source.name() + " " + target
                 + "' lets this mirror write there");

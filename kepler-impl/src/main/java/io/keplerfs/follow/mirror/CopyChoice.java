@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import static io.keplerfs.follow.mirror.FileWalk.found;
+
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.index.IndexLine;
 import java.io.IOException;
@@ -10,7 +12,7 @@ import java.util.Optional;
 record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files) {
     void restoreCurrent() throws IOException {
         walk.eachCopy(site, this::job);
-        walk.await();
+        walk.awaitIdle();
         // A listing may pass over an object that is there.
         proof.eachUnseen(line -> walk.submit(line.key(), () -> {
             Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
@@ -47,7 +49,7 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
         if (last != null) {
             reportUnlessChosen(last, isChosen);
         }
-        walk.await();
+        walk.awaitIdle();
         proof.eachUnseen(line -> missing(line, "beyond retention: the target has no version of that time left")
                 .ifPresent(walk::record));
     }
@@ -73,11 +75,10 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
         return () -> {
             proof.see(key);
             return proof.expects(key)
-                    ? Optional.of(new MirrorCopy.Finding(
+                    ? found(
                             key,
                             MirrorCopy.Outcome.MISSING,
-                            0,
-                            "the bucket had it, but its copy was deleted at the target at " + marker.arrivedAt()))
+                            "the bucket had it, but its copy was deleted at the target at " + marker.arrivedAt())
                     : Optional.empty();
         };
     }
@@ -88,11 +89,7 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
             if (copy.isEmpty()) {
                 return proof.expects(key)
                         ? Optional.empty()
-                        : Optional.of(new MirrorCopy.Finding(
-                                key,
-                                MirrorCopy.Outcome.MISSING,
-                                0,
-                                "the target has listed it, and then did not have it"));
+                        : found(key, MirrorCopy.Outcome.MISSING, "the target has listed it, and then did not have it");
             }
             proof.see(key);
             return Optional.of(files.run(key, copy.get(), listed.arrivedAt()));
@@ -100,7 +97,6 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
     }
 
     private static Optional<MirrorCopy.Finding> missing(IndexLine line, String why) {
-        return Optional.of(new MirrorCopy.Finding(
-                line.key(), MirrorCopy.Outcome.MISSING, 0, line.isRefused() ? "the target has refused it" : why));
+        return found(line.key(), MirrorCopy.Outcome.MISSING, line.isRefused() ? "the target has refused it" : why);
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.async.Times;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.index.Coverage;
 import io.keplerfs.follow.mirror.index.IndexException;
@@ -9,7 +8,6 @@ import io.keplerfs.follow.mirror.index.IndexObjects;
 import io.keplerfs.follow.mirror.index.IndexWriter;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,8 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 final class IndexUpkeep {
     private static final Duration HOURLY = Duration.ofHours(1);
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-    private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
 
     /** While the site refuses the index, more lines are given up. */
     private static final int MOST_UNWRITTEN_LINES = 20_000;
@@ -75,7 +71,7 @@ final class IndexUpkeep {
     private boolean isLoaded;
     private boolean isStarted;
     private String problem = "";
-    private Duration retryAfter = FIRST_RETRY;
+    private int failuresInARow;
     private long retryAtNanos;
     private long commitAtNanos;
     private long auditAtNanos;
@@ -141,22 +137,13 @@ final class IndexUpkeep {
     void announceDeletes(Means means, List<String> keys) throws IOException {
         if (isWhole() && problem.isEmpty()) {
             try {
-                writer.announceDeletes(means.objects, keys, this::pause);
+                writer.announceDeletes(means.objects, keys, () -> link.clock().pauseCall(Duration.ofMillis(5)));
             } catch (IndexException failure) {
                 log.debug(
                         "target {} gets a delete before its index",
                         link.target().name(),
                         failure);
             }
-        }
-    }
-
-    private void pause() throws InterruptedIOException {
-        try {
-            link.clock().pause(Duration.ofMillis(5));
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted before a delete");
         }
     }
 
@@ -176,17 +163,19 @@ final class IndexUpkeep {
 
     /** Runs after each page, and before its cursor is stored. */
     void afterChanges(Means means, boolean hasPassedAllFiles) throws IOException {
-        if (!isStarted || position.note().isEmpty() || (!isLoaded && isDue(retryAtNanos))) {
+        if (!isStarted
+                || position.note().isEmpty()
+                || (!isLoaded && link.clock().isDue(retryAtNanos))) {
             begin(means);
         }
         if (writer.unwrittenLines() > 0) {
             position.note(UNWRITTEN);
         }
         try {
-            if (isLoaded && isDue(retryAtNanos)) {
+            if (isLoaded && link.clock().isDue(retryAtNanos)) {
                 update(means, hasPassedAllFiles);
                 problem = "";
-                retryAfter = FIRST_RETRY;
+                failuresInARow = 0;
             }
         } catch (IndexException failure) {
             fail(failure);
@@ -204,8 +193,7 @@ final class IndexUpkeep {
     private void fail(IndexException failure) {
         problem = "files are copied, but the index that proves the backup complete is out of date: "
                 + failure.getMessage();
-        retryAtNanos = after(retryAfter);
-        retryAfter = Times.min(retryAfter.multipliedBy(2), LONGEST_RETRY);
+        retryAtNanos = link.clock().after(Delivery.RETRIES.after(++failuresInARow));
     }
 
     private void update(Means means, boolean hasPassedAllFiles) throws IOException {
@@ -215,13 +203,13 @@ final class IndexUpkeep {
         if (writer.unwrittenLines() > 0
                 || writer.serial() == 0
                 || isWhole() != (filling == Filling.DONE)
-                || isDue(commitAtNanos)) {
+                || link.clock().isDue(commitAtNanos)) {
             commit(means);
         }
         writer.compact(means.objects);
-        if (writer.hasGarbage() || isDue(auditAtNanos)) {
+        if (writer.hasGarbage() || link.clock().isDue(auditAtNanos)) {
             sweep(means);
-            auditAtNanos = after(HOURLY);
+            auditAtNanos = link.clock().after(HOURLY);
         }
     }
 
@@ -239,7 +227,7 @@ final class IndexUpkeep {
                         position.completeMillis().orElse(0L),
                         position.isCaughtUp() ? means.guard.lastStep().orElse(before.step()) : before.step(),
                         means.keepsDeleted));
-        commitAtNanos = after(HOURLY);
+        commitAtNanos = link.clock().after(HOURLY);
         if (filling == Filling.WAITING) {
             filling = Filling.COMPARISON;
             position.compareAgain();
@@ -263,13 +251,5 @@ final class IndexUpkeep {
             log.debug(
                     "target {} keeps an old object of its index", link.target().name(), refused);
         }
-    }
-
-    private long after(Duration time) {
-        return link.clock().nanoTime() + time.toNanos();
-    }
-
-    private boolean isDue(long nanos) {
-        return link.clock().nanoTime() - nanos >= 0;
     }
 }

@@ -11,7 +11,6 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +71,7 @@ record KeyCopy(
                     throw new KeyRefusedException(
                             "the cluster cannot read the file: " + unreadable.getMessage(), unreadable);
                 }
-                pause();
+                link.clock().pauseCall(Duration.ofSeconds(1));
                 continue;
             } catch (PreconditionFailedException otherWriter) {
                 if (round == MOST_ROUNDS) {
@@ -81,7 +80,7 @@ record KeyCopy(
                 }
                 continue;
             }
-            if (!hasChanged(key, file)) {
+            if (!hasChanged(source, key, file)) {
                 break;
             }
         }
@@ -107,7 +106,7 @@ record KeyCopy(
                         .isPresent();
     }
 
-    private boolean hasChanged(String key, Optional<FileSnapshot> before) throws KeplerException {
+    static boolean hasChanged(Bucket source, String key, Optional<FileSnapshot> before) throws KeplerException {
         return !source.find(key)
                 .map(Fingerprint::of)
                 .equals(before.map(FileSnapshot::info).map(Fingerprint::of));
@@ -145,15 +144,6 @@ record KeyCopy(
             site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         }
         return new Result(Optional.of(origin), info.sizeBytes());
-    }
-
-    private void pause() throws InterruptedIOException {
-        try {
-            link.clock().pause(Duration.ofSeconds(1));
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted between two attempts to read a file");
-        }
     }
 
     /** The cluster knows a file, and does not return its bytes. If that lasts, this file must not hold up the others. */

@@ -38,7 +38,7 @@ public final class MirrorDelivery implements Delivery {
     /** Follows {@link #keepsIndex} between two pages. */
     private boolean hasIndex;
 
-    private long checkedNanos;
+    private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
     private record Memory(KnownNames names, IndexUpkeep index) {}
@@ -65,7 +65,7 @@ public final class MirrorDelivery implements Delivery {
         memory = position.kept(Memory.class, () -> new Memory(new KnownNames(), new IndexUpkeep(position, link)));
         requireHistory();
         guard.begin(position);
-        checkedNanos = link.clock().nanoTime();
+        checkAtNanos = link.clock().after(CHECK_EVERY);
         hasIndex = keepsIndex.getAsBoolean();
         if (hasIndex) {
             index().begin(means);
@@ -86,10 +86,10 @@ public final class MirrorDelivery implements Delivery {
 
     @Override
     public void tick(BucketInfo now) throws IOException {
-        if (guard.hasOtherSettings(now) || link.clock().nanoTime() - checkedNanos >= CHECK_EVERY.toNanos()) {
+        if (guard.hasOtherSettings(now) || link.clock().isDue(checkAtNanos)) {
             requireHistory();
             guard.check(now);
-            checkedNanos = link.clock().nanoTime();
+            checkAtNanos = link.clock().after(CHECK_EVERY);
         }
     }
 

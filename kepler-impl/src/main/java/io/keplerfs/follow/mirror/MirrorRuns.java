@@ -14,6 +14,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.ReservedNotes;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -160,20 +161,20 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
         }
 
         MirrorRuns change(Step step) throws IOException {
-            for (int attempt = 1; ; attempt++) {
-                Optional<FileSnapshot> file = StoredContent.find(system, key);
-                MirrorRuns next = step.apply(read(file));
-                PutOptions options =
-                        file.map(seen -> PutOptions.ifMatch(seen.info().etag())).orElse(PutOptions.ifAbsent());
-                try {
-                    system.put(key, next.toJson().getBytes(UTF_8), options);
-                    return next;
-                } catch (PreconditionFailedException otherWriter) {
-                    if (attempt == ATTEMPTS) {
-                        throw new UnavailableException("other nodes keep writing " + key, otherWriter);
-                    }
-                }
+            try {
+                return Retry.atOnce(ATTEMPTS, PreconditionFailedException.class).call(() -> changeOnce(step));
+            } catch (PreconditionFailedException otherWriter) {
+                throw new UnavailableException("other nodes keep writing " + key, otherWriter);
             }
+        }
+
+        private MirrorRuns changeOnce(Step step) throws IOException {
+            Optional<FileSnapshot> file = StoredContent.find(system, key);
+            MirrorRuns next = step.apply(read(file));
+            PutOptions options =
+                    file.map(seen -> PutOptions.ifMatch(seen.info().etag())).orElse(PutOptions.ifAbsent());
+            system.put(key, next.toJson().getBytes(UTF_8), options);
+            return next;
         }
     }
 }

@@ -3,7 +3,6 @@ package io.keplerfs.follow.mirror;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.targets.OperatorNeededException;
-import io.keplerfs.text.Excerpt;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -16,17 +15,14 @@ public final class MirrorTrial {
         requireHistory(site, options);
         // A mirror writes its claim before any file. So in this order, one that begins meanwhile is not taken for a
         // stranger.
-        Optional<String> file = site.list(Optional.empty()).files().stream()
-                .flatMap(listed -> SiteKeys.ofFile(listed.key()).stream())
-                .findFirst();
+        Site.Page first = site.list(Optional.empty());
         Optional<MirrorClaim> claim = SiteCopy.claimAt(site);
         if (claim.isPresent()) {
             ClaimGuard.requireClaimOf(source, claim.get(), target);
-        } else if (file.isPresent()) {
-            throw ClaimGuard.stop(
-                    "the bucket at the target has no claim and is not empty: it has '" + Excerpt.of(file.get()) + "'",
-                    source,
-                    target);
+        } else {
+            for (Site.Listed listed : first.files()) {
+                ClaimGuard.requireNoFile(listed, source, target);
+            }
         }
         site.tryWriting();
     }

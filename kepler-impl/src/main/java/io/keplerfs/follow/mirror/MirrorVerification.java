@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import static io.keplerfs.follow.mirror.FileWalk.found;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
@@ -91,9 +93,7 @@ final class MirrorVerification {
             if (waits) {
                 walk.pause(Duration.ofSeconds(1));
             }
-            if (!source.find(key)
-                    .map(Fingerprint::of)
-                    .equals(file.map(FileSnapshot::info).map(Fingerprint::of))) {
+            if (KeyCopy.hasChanged(source, key, file)) {
                 return found(key, MirrorCopy.Outcome.CHANGING, "it was written during the call");
             } else if (!waits) {
                 waitsLeft.updateAndGet(left -> Math.max(0, left - 1));
@@ -122,9 +122,5 @@ final class MirrorVerification {
         }
         return Optional.of(
                 new MirrorCopy.Finding(key, MirrorCopy.Outcome.EQUAL, copy.get().sizeBytes(), ""));
-    }
-
-    private static Optional<MirrorCopy.Finding> found(String key, MirrorCopy.Outcome outcome, String detail) {
-        return Optional.of(new MirrorCopy.Finding(key, outcome, 0, detail));
     }
 }

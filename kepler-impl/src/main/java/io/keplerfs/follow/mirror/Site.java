@@ -100,6 +100,28 @@ public interface Site extends AutoCloseable {
     @Override
     void close();
 
+    /** One of the listings of a site. */
+    interface Listing {
+        Page page(Optional<String> next) throws IOException;
+    }
+
+    /** Takes the lines of a listing. */
+    interface Visitor {
+        void visit(Listed line) throws IOException;
+    }
+
+    /** Reads a listing to its end, and holds one page. */
+    static void forEach(Listing listing, Visitor visitor) throws IOException {
+        Optional<String> next = Optional.empty();
+        do {
+            Page page = listing.page(next);
+            for (Listed line : page.files()) {
+                visitor.visit(line);
+            }
+            next = page.next();
+        } while (next.isPresent());
+    }
+
     /**
      * One version of a file at the site.
      *

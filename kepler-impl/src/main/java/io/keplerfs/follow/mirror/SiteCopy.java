@@ -14,6 +14,7 @@ import io.keplerfs.base.wire.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -42,18 +43,17 @@ public final class SiteCopy implements MirrorCopy {
     @Override
     public Report verify(boolean readBytes, Consumer<Finding> listener) throws IOException {
         BucketInfo source = source();
-        try (FileWalk walk = new FileWalk(link, listener)) {
-            return new MirrorVerification(cluster, source, ruleOf(source), site, walk, readBytes).run();
-        }
+        return FileWalk.execute(
+                link,
+                listener,
+                walk -> new MirrorVerification(cluster, source, ruleOf(source), site, walk, readBytes).run());
     }
 
     @Override
     public Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
-        try (FileWalk walk = new FileWalk(link, listener)) {
-            return new MirrorRestore(
-                            cluster, bucket, site, walk, options, link.clock().wall())
-                    .run();
-        }
+        Instant now = link.clock().wall();
+        return FileWalk.execute(
+                link, listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, now).run());
     }
 
     @Override
@@ -135,11 +135,10 @@ public final class SiteCopy implements MirrorCopy {
     }
 
     private void requireNoLoss(Consumer<Finding> listener) throws IOException {
-        Report report;
-        try (FileWalk walk = new FileWalk(link, listener)) {
+        Report report = FileWalk.execute(link, listener, walk -> {
             walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy));
-            report = walk.report(Optional.empty());
-        }
+            return walk.report(Optional.empty());
+        });
         if (!report.isClean()) {
             throw new PreconditionFailedException("the target has " + report.count(Outcome.EXTRA) + " files that "
                     + bucket + " lacks, " + report.count(Outcome.DIFFERENT) + " that are newer than those of " + bucket

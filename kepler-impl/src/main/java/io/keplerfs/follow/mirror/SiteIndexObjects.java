@@ -6,6 +6,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.follow.mirror.index.IndexException;
 import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.mirror.index.IndexObjects;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -62,22 +63,16 @@ record SiteIndexObjects(Site site) implements IndexObjects {
     }
 
     private void each(boolean ofVersions, Consumer<Version> listener) throws IOException {
-        Optional<String> next = Optional.empty();
-        do {
-            Optional<String> from = next;
-            Site.Page page = call(false, () -> site.listBelow(IndexFormat.PREFIX, ofVersions, from));
-            for (Site.Listed object : page.files()) {
-                if (!object.marker() && object.key().startsWith(IndexFormat.PREFIX)) {
-                    String name = object.key().substring(IndexFormat.PREFIX.length());
-                    listener.accept(new Version(name, object.version(), object.arrivedAt()));
-                }
+        Site.forEach(next -> call(false, () -> site.listBelow(IndexFormat.PREFIX, ofVersions, next)), object -> {
+            if (!object.marker() && object.key().startsWith(IndexFormat.PREFIX)) {
+                String name = object.key().substring(IndexFormat.PREFIX.length());
+                listener.accept(new Version(name, object.version(), object.arrivedAt()));
             }
-            next = page.next();
-        } while (next.isPresent());
+        });
     }
 
     /** @param isRead whether a refusal makes the object as good as lost, because it is archived or denied */
-    private static <T> T call(boolean isRead, FileWalk.Attempt<T> request) throws IOException {
+    private static <T> T call(boolean isRead, Retry.Call<T> request) throws IOException {
         try {
             return request.run();
         } catch (IndexException | InterruptedIOException asItIs) {

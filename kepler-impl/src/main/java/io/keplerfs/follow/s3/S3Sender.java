@@ -6,13 +6,14 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.MalformedXmlException;
 import io.keplerfs.base.wire.SigningKey;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.TargetCredentials;
+import io.keplerfs.work.Backoff;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -45,10 +46,10 @@ final class S3Sender {
 
     static final String STORAGE_CLASS = "x-amz-storage-class";
 
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-
     /** If a server asks for more, the call fails, so that the status tells of it. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
+
+    private static final Backoff PAUSES = new Backoff(Duration.ofMillis(200), LONGEST_PAUSE);
 
     /** Joining the parts of a large object takes minutes, and not every server sends blanks meanwhile. */
     private static final int STALLS_OF_A_POST = 10;
@@ -152,37 +153,49 @@ final class S3Sender {
     }
 
     <T> T send(SiteRequest request, Reader<T> reader) throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            WatchedExchange exchange = new WatchedExchange();
-            TargetCredentials key = link.credentials();
-            try {
-                return reader.read(successful(request, key, exchange));
-            } catch (IOException failure) {
-                IOException ofSource = exchange.sourceFailure();
-                if (ofSource != null) {
-                    throw ofSource;
-                }
-                pauseOrThrow(request, key, failure, attempt);
-            }
+        try {
+            return new Retry(MAX_ATTEMPTS, link.clock()::pauseCall, this::pauseAfter)
+                    .call(() -> attempt(request, reader));
+        } catch (FailedAttempt last) {
+            throw last.failure instanceof ErrorAnswer ? last.failure : unavailable(request, last.failure);
         }
     }
 
-    private void pauseOrThrow(SiteRequest request, TargetCredentials key, IOException failure, int attempt)
-            throws IOException {
-        if (failure instanceof InterruptedIOException) {
-            throw failure;
-        } else if (!(failure instanceof ErrorAnswer error)) {
-            if (attempt == MAX_ATTEMPTS || failure instanceof HttpTimeoutException) {
-                throw unavailable(request, failure);
-            }
-            pause(backoff(attempt));
-        } else if (attempt == MAX_ATTEMPTS) {
-            throw error;
-        } else if (error.isPassing() && error.retryAfter().compareTo(LONGEST_PAUSE) <= 0) {
-            pause(error.retryAfter().plus(backoff(attempt)));
-        } else if (!learnFrom(error) && !wereReplaced(key, error)) {
-            throw error;
+    private <T> T attempt(SiteRequest request, Reader<T> reader) throws IOException {
+        WatchedExchange exchange = new WatchedExchange();
+        TargetCredentials key = link.credentials();
+        try {
+            return reader.read(successful(request, key, exchange));
+        } catch (IOException failure) {
+            throw Objects.requireNonNullElse(
+                    exchange.sourceFailure(),
+                    failure instanceof InterruptedIOException ? failure : new FailedAttempt(failure, key));
         }
+    }
+
+    /** The server or the way to it has failed, and not the source of the body or of the credentials. */
+    private static final class FailedAttempt extends IOException {
+        private static final long serialVersionUID = 1;
+        private final IOException failure;
+        private final transient TargetCredentials key;
+
+        FailedAttempt(IOException failure, TargetCredentials key) {
+            this.failure = failure;
+            this.key = key;
+        }
+    }
+
+    private Optional<Duration> pauseAfter(IOException thrown, int attempt) throws IOException {
+        if (!(thrown instanceof FailedAttempt last) || last.failure instanceof HttpTimeoutException) {
+            return Optional.empty();
+        }
+        if (!(last.failure instanceof ErrorAnswer error)) {
+            return Optional.of(backoff(attempt));
+        }
+        if (error.isPassing() && error.retryAfter().compareTo(LONGEST_PAUSE) <= 0) {
+            return Optional.of(error.retryAfter().plus(backoff(attempt)));
+        }
+        return learnFrom(error) || wereReplaced(last.key, error) ? Optional.of(Duration.ZERO) : Optional.empty();
     }
 
     /** Whether the credentials have expired on the way, and their successors are there. */
@@ -205,18 +218,8 @@ final class S3Sender {
 
     /** Doubles with each attempt. Half of it is random, so that the requests that have failed together do not return together. */
     private Duration backoff(int attempt) {
-        long nanos = Times.min(FIRST_PAUSE.multipliedBy(1L << attempt), LONGEST_PAUSE)
-                .toNanos();
+        long nanos = PAUSES.after(attempt).toNanos();
         return Duration.ofNanos(nanos / 2 + link.random().nextLong(nanos / 2));
-    }
-
-    private void pause(Duration time) throws InterruptedIOException {
-        try {
-            link.clock().pause(time);
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for " + site);
-        }
     }
 
     /** Returns whether the answer tells how to sign the request. */

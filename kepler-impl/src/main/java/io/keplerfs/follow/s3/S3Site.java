@@ -7,6 +7,7 @@ import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,10 +29,6 @@ public final class S3Site implements Site {
 
     /** The most that AWS lists at once. */
     private static final int PAGE_KEYS = 1000;
-
-    private interface Step<T> {
-        T run() throws IOException;
-    }
 
     private interface Change {
         void run() throws IOException;
@@ -208,7 +205,7 @@ public final class S3Site implements Site {
         return name;
     }
 
-    private <T> T ofBucket(Step<T> step) throws IOException {
+    private <T> T ofBucket(Retry.Call<T> step) throws IOException {
         try {
             return step.run();
         } catch (ErrorAnswer error) {
@@ -224,7 +221,7 @@ public final class S3Site implements Site {
     }
 
     /** One file must not hold up all others. If it fails both before and after the server has taken other bytes, the fault is its own. */
-    private <T> T ofFile(String key, Step<T> step) throws IOException {
+    private <T> T ofFile(String key, Retry.Call<T> step) throws IOException {
         try {
             return step.run();
         } catch (ErrorAnswer error) {

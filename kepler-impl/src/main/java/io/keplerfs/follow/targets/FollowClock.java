@@ -1,5 +1,6 @@
 package io.keplerfs.follow.targets;
 
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -16,4 +17,25 @@ public interface FollowClock {
 
     /** Blocks the calling thread. */
     void pause(Duration time) throws InterruptedException;
+
+    /** As {@link #pause}, within a call that can only fail with an IOException. The thread stays interrupted. */
+    default void pauseCall(Duration time) throws InterruptedIOException {
+        try {
+            if (!time.isZero()) {
+                pause(time);
+            }
+        } catch (InterruptedException interrupt) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the call was interrupted");
+        }
+    }
+
+    /** The {@link #nanoTime} at which this time will have passed. */
+    default long after(Duration time) {
+        return nanoTime() + time.toNanos();
+    }
+
+    default boolean isDue(long nanos) {
+        return nanoTime() - nanos >= 0;
+    }
 }

@@ -193,14 +193,8 @@ public final class TargetLink implements AutoCloseable {
 
     /** Waits until the bandwidth of the target allows to send so many bytes. */
     public void pace(long bytes) throws InterruptedIOException {
-        long waitNanos = target.bytesPerSecond().isPresent() ? reserve(bytes) : 0;
-        try {
-            if (waitNanos > 0) {
-                clock.pause(Duration.ofNanos(waitNanos));
-            }
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for the bandwidth of target " + target);
+        if (target.bytesPerSecond().isPresent()) {
+            clock.pauseCall(Duration.ofNanos(reserve(bytes)));
         }
     }
 

@@ -7,6 +7,7 @@ import com.google.common.hash.Hashing;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.TargetCredentials;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -54,15 +55,7 @@ record Receiver(TargetLink link, Duration timeout) {
     int post(String json) throws IOException {
         byte[] body = json.getBytes(UTF_8);
         link.pace(body.length);
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return exchange(signed(body));
-            } catch (HungUpException hungUp) {
-                if (attempt == ATTEMPTS) {
-                    throw hungUp;
-                }
-            }
-        }
+        return Retry.atOnce(ATTEMPTS, HungUpException.class).call(() -> exchange(signed(body)));
     }
 
     private HttpRequest signed(byte[] body) throws IOException {

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror.index;
 
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
@@ -25,18 +26,12 @@ public record IndexSearch(IndexObjects objects) {
     }
 
     public Optional<IndexTable> current() throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                List<IndexObjects.Version> heads = headsIn(objects.list()).stream()
-                        .map(name -> new IndexObjects.Version(name, Optional.empty(), Instant.EPOCH))
-                        .toList();
-                return firstWhole(heads, name -> objects.get(name, Optional.empty()));
-            } catch (IndexException failure) {
-                if (attempt == ATTEMPTS) {
-                    throw failure;
-                }
-            }
-        }
+        return Retry.atOnce(ATTEMPTS, IndexException.class).call(() -> {
+            List<IndexObjects.Version> heads = headsIn(objects.list()).stream()
+                    .map(name -> new IndexObjects.Version(name, Optional.empty(), Instant.EPOCH))
+                    .toList();
+            return firstWhole(heads, name -> objects.get(name, Optional.empty()));
+        });
     }
 
     /** The index as the target had it at this time, by its own clock. */

@@ -1,0 +1,9 @@
+/**
+ * Runs blocking calls side by side, and repeats those that fail. Callers supply the threads and the pauses.
+ *
+ * <p>This package is no API, and may change in any release. The module exports it only to the implementation.
+ */
+@NullMarked
+package io.keplerfs.work;
+
+import org.jspecify.annotations.NullMarked;
