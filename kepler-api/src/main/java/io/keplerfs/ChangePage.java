@@ -15,6 +15,9 @@ import java.util.Optional;
  *     unreachable, and through a node of an older release
  */
 public record ChangePage(List<Change> changes, String cursor, boolean more, Optional<Instant> caughtUpAt) {
+    /** Before a cursor, it asks to skip the changes that are older than the first page. A node of an older release refuses it. */
+    public static final String SKIP = "skip.";
+
     /** A write gets its time before it commits. This is far more than a commit takes, and than the clocks of two nodes differ. */
     private static final Duration LONGEST_COMMIT = Duration.ofMinutes(1);
 

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.S3Notes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -10,7 +11,7 @@ import java.util.stream.Collectors;
 /**
  * Keeps the copy of a file from being more public than its original. Immutable.
  *
- * <p>The S3 endpoint keeps the owner and the ACL of a file in its {@link Notes}, and the settings of its bucket may take their effect
+ * <p>The S3 endpoint keeps the owner and the S3Notes.ACL of a file in its {@link Notes}, and the settings of its bucket may take their effect
  * away. In another bucket they would count again. So a copy gets only the grants that count for the original:
  *
  * <ul>
@@ -25,12 +26,6 @@ import java.util.stream.Collectors;
 public final class CopyAccess {
     /** For a source whose settings are unknown. No grant can be trusted then. */
     public static final CopyAccess UNKNOWN_SOURCE = new CopyAccess(Kept.NONE, Kept.NONE);
-
-    private static final String OWNER = "s3.owner";
-    private static final String ACL = "s3.acl";
-    private static final String POLICY = "s3.policy";
-    private static final String OWNERSHIP = "s3.ownership";
-    private static final String BLOCK = "s3.publicAccessBlock";
 
     private static final String ENFORCED = "BucketOwnerEnforced";
     private static final String BLOCKS_ACLS = "BlockPublicAcls";
@@ -64,7 +59,7 @@ public final class CopyAccess {
     public static CopyAccess between(
             String sourceName, BucketSettings source, String targetName, BucketSettings target) {
         boolean isSameBucket = sourceName.equals(targetName)
-                && List.of(POLICY, OWNERSHIP, BLOCK).stream()
+                && List.of(S3Notes.POLICY, S3Notes.OWNERSHIP, S3Notes.BLOCK).stream()
                         .allMatch(name -> note(source, name).equals(note(target, name)));
         if (isSameBucket) {
             return new CopyAccess(
@@ -76,17 +71,18 @@ public final class CopyAccess {
         return new CopyAccess(kept, kept);
     }
 
-    /** Whether the notes have an owner or an ACL. Other notes are the same under every rule, so they need no look at the buckets. */
+    /** Whether the notes have an owner or an S3Notes.ACL. Other notes are the same under every rule, so they need no look at the buckets. */
     public static boolean hasGrants(Notes notes) {
-        return notes.pairs().containsKey(ACL) || notes.pairs().containsKey(OWNER);
+        return notes.pairs().containsKey(S3Notes.ACL) || notes.pairs().containsKey(S3Notes.OWNER);
     }
 
-    /** Whether any rule gives a copy of the original this owner and this ACL. For a caller that does not know the buckets. */
+    /** Whether any rule gives a copy of the original this owner and this S3Notes.ACL. For a caller that does not know the buckets. */
     public static boolean canResultIn(Notes original, Notes copy) {
         return Arrays.stream(Kept.values())
                 .map(kept -> keep(kept, original).pairs())
-                .anyMatch(pairs -> Objects.equals(pairs.get(ACL), copy.pairs().get(ACL))
-                        && Objects.equals(pairs.get(OWNER), copy.pairs().get(OWNER)));
+                .anyMatch(pairs -> Objects.equals(
+                                pairs.get(S3Notes.ACL), copy.pairs().get(S3Notes.ACL))
+                        && Objects.equals(pairs.get(S3Notes.OWNER), copy.pairs().get(S3Notes.OWNER)));
     }
 
     /** The notes for a copy that has the key of its original. */
@@ -102,16 +98,16 @@ public final class CopyAccess {
     private static Notes keep(Kept kept, Notes notes) {
         return switch (kept) {
             case ALL -> notes;
-            case NONE -> notes.without(ACL).without(OWNER);
+            case NONE -> notes.without(S3Notes.ACL).without(S3Notes.OWNER);
             case OF_USERS ->
-                Optional.ofNullable(notes.pairs().get(ACL))
+                Optional.ofNullable(notes.pairs().get(S3Notes.ACL))
                         .map(CopyAccess::withoutGroups)
-                        .map(acl -> acl.isEmpty() ? notes.without(ACL) : notes.with(ACL, acl))
+                        .map(acl -> acl.isEmpty() ? notes.without(S3Notes.ACL) : notes.with(S3Notes.ACL, acl))
                         .orElse(notes);
         };
     }
 
-    /** An ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
+    /** An S3Notes.ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
     private static String withoutGroups(String acl) {
         return Arrays.stream(acl.split(","))
                 .filter(grant -> !grant.contains("*"))
@@ -127,14 +123,15 @@ public final class CopyAccess {
             return target;
         } else if (ignoresAllGrants(source) || mayDeny(source)) {
             return target.withNote(
-                    OWNERSHIP, element("OwnershipControls", element("Rule", element("ObjectOwnership", ENFORCED))));
+                    S3Notes.OWNERSHIP,
+                    element("OwnershipControls", element("Rule", element("ObjectOwnership", ENFORCED))));
         } else if (!isSet(source, IGNORES_ACLS) || isSet(target, IGNORES_ACLS)) {
             return target;
         }
         String flags = BLOCK_FLAGS.stream()
                 .map(flag -> element(flag, flag.equals(IGNORES_ACLS) || isSet(target, flag)))
                 .collect(Collectors.joining());
-        return target.withNote(BLOCK, element("PublicAccessBlockConfiguration", flags));
+        return target.withNote(S3Notes.BLOCK, element("PublicAccessBlockConfiguration", flags));
     }
 
     private static String element(String name, Object content) {
@@ -142,24 +139,24 @@ public final class CopyAccess {
     }
 
     private static boolean ignoresAllGrants(BucketSettings bucket) {
-        return note(bucket, OWNERSHIP).contains(ENFORCED);
+        return note(bucket, S3Notes.OWNERSHIP).contains(ENFORCED);
     }
 
     private static boolean isSet(BucketSettings bucket, String flag) {
         return Pattern.compile("<" + flag + ">\\s*(?i:true)")
-                .matcher(note(bucket, BLOCK))
+                .matcher(note(bucket, S3Notes.BLOCK))
                 .find();
     }
 
     /** In doubt the answer is yes: an escape could hide the word. */
     private static boolean mayDeny(BucketSettings bucket) {
-        String policy = note(bucket, POLICY);
+        String policy = note(bucket, S3Notes.POLICY);
         return policy.contains("\"Deny\"") || hasEscapes(policy);
     }
 
     /** A policy that names only the bucket and all of its keys, such as one that demands TLS, treats a copy as it treats the original. */
     private static boolean mayDependOnKey(String name, BucketSettings bucket) {
-        String policy = note(bucket, POLICY);
+        String policy = note(bucket, S3Notes.POLICY);
         return hasEscapes(policy)
                 || !RESOURCE.matcher(policy)
                         .results()

@@ -112,8 +112,14 @@ public interface MirrorCopy extends AutoCloseable {
      * @param outcome what the call has found
      * @param sizeBytes its length if it is equal or restored, and otherwise 0
      * @param detail the reason for people. Empty if it is equal or restored
+     * @param ofBackup whether it speaks against the whole backup, which may lack files or be too old. The key then names no file
      */
-    record Finding(String key, Outcome outcome, long sizeBytes, String detail) {}
+    record Finding(String key, Outcome outcome, long sizeBytes, String detail, boolean ofBackup) {
+        /** Makes the finding of one file. */
+        public Finding(String key, Outcome outcome, long sizeBytes, String detail) {
+            this(key, outcome, sizeBytes, detail, false);
+        }
+    }
 
     /**
      * Sums up a call.

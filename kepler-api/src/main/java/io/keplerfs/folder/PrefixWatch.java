@@ -33,7 +33,7 @@ public record PrefixWatch(Bucket bucket, String prefix) {
         ChangePage page = bucket.changePage(Optional.empty());
         try {
             while (page.more()) {
-                page = bucket.changePage(Optional.of("skip." + page.cursor()));
+                page = bucket.changePage(Optional.of(ChangePage.SKIP + page.cursor()));
             }
         } catch (InvalidRequestException olderRelease) {
             while (page.more()) {

@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
  * @param key all text after the first slash, exactly as it was given. It can be empty
  */
 public record BucketAndKey(String bucket, String key) {
+    /** Begins the advice behind a missing bucket. It reaches commands as text, also from older nodes, and some leave it out. */
+    public static final String ADVICE_TO_CREATE = ". Create it first, with 'kepler mb ";
+
     /** Follows a refused name in a message. */
     public static final String NO_BUCKET_NAME = " is not a bucket name. It needs 3 to 63 characters of a-z 0-9 . -,"
             + " begins and ends with a letter or digit, and has no '..'";

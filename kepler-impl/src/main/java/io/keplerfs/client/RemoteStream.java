@@ -4,9 +4,9 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.wire.BlockStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Objects;
 import okhttp3.Response;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If the connection breaks, the stream requests the rest from the next gateway. Every request names the version, so bytes of
  * two versions never mix. The stream connects at the first read and holds the connection until its end or {@link #close}.
  */
-final class RemoteStream extends InputStream {
+final class RemoteStream extends BlockStream {
     /** Largest number of responses in a row that break off before their first byte. */
     private static final int MAX_EMPTY_RESPONSES = 3;
     /** What most networks send in the time of one more request. */
@@ -48,12 +48,6 @@ final class RemoteStream extends InputStream {
         if (end == 0) {
             release();
         }
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] single = new byte[1];
-        return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
     }
 
     @Override

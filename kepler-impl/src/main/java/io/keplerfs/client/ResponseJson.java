@@ -1,8 +1,8 @@
 package io.keplerfs.client;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.StrictJson;
-import io.keplerfs.json.Codec;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.function.Function;

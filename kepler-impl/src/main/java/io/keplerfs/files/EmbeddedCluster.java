@@ -30,7 +30,7 @@ import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
-import io.keplerfs.base.wire.ReservedNotes;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;

@@ -30,6 +30,7 @@ import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
     /** Without this note, nobody can read an object that the S3 endpoint has encrypted. */
-    private static final String CONTENT_KEY = "s3.encryption";
+    private static final String CONTENT_KEY = S3Notes.ENCRYPTION;
 
     @Override
     public Versions direct() {

@@ -3,7 +3,7 @@ package io.keplerfs.follow;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.FollowerStatus;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.MirrorDelivery;
 import io.keplerfs.follow.mirror.SourceNode;

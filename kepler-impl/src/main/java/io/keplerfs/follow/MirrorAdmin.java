@@ -19,9 +19,9 @@ import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.wire.FollowRule;
-import io.keplerfs.base.wire.ReservedNotes;
-import io.keplerfs.base.wire.WebhookOptions;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.follow.feed.FailedChanges;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.values.Target;
@@ -263,7 +263,7 @@ public record MirrorAdmin(
 
     /** As {@link io.keplerfs.folder.PrefixWatch#cursorOfNow}, which blocks. */
     private static CompletableFuture<String> cursorOfNow(Bucket bucket, Optional<ChangePage> before) {
-        return bucket.changePageAsync(before.map(page -> "skip." + page.cursor()))
+        return bucket.changePageAsync(before.map(page -> ChangePage.SKIP + page.cursor()))
                 .thenCompose(
                         page -> page.more() ? cursorOfNow(bucket, Optional.of(page)) : completedFuture(page.cursor()));
     }

@@ -5,7 +5,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Termination;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.SystemBucket;

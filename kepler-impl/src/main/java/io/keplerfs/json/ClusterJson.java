@@ -1,15 +1,15 @@
 package io.keplerfs.json;
 
-import static io.keplerfs.json.Codec.BOOLEAN;
-import static io.keplerfs.json.Codec.DOUBLE;
-import static io.keplerfs.json.Codec.INT;
-import static io.keplerfs.json.Codec.LONG;
-import static io.keplerfs.json.Codec.NODE_ID;
-import static io.keplerfs.json.Codec.TEXT;
-import static io.keplerfs.json.Codec.TIME;
-import static io.keplerfs.json.Codec.VERSION_ID;
-import static io.keplerfs.json.Codec.object;
-import static io.keplerfs.json.Codec.word;
+import static io.keplerfs.base.wire.Codec.BOOLEAN;
+import static io.keplerfs.base.wire.Codec.DOUBLE;
+import static io.keplerfs.base.wire.Codec.INT;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.NODE_ID;
+import static io.keplerfs.base.wire.Codec.TEXT;
+import static io.keplerfs.base.wire.Codec.TIME;
+import static io.keplerfs.base.wire.Codec.VERSION_ID;
+import static io.keplerfs.base.wire.Codec.object;
+import static io.keplerfs.base.wire.Codec.word;
 
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Member;
@@ -21,6 +21,7 @@ import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;

@@ -1,15 +1,15 @@
 package io.keplerfs.json;
 
-import static io.keplerfs.json.Codec.BOOLEAN;
-import static io.keplerfs.json.Codec.INT;
-import static io.keplerfs.json.Codec.LONG;
-import static io.keplerfs.json.Codec.NODE_ID;
-import static io.keplerfs.json.Codec.PAIRS;
-import static io.keplerfs.json.Codec.TEXT;
-import static io.keplerfs.json.Codec.TIME;
-import static io.keplerfs.json.Codec.VERSION_ID;
-import static io.keplerfs.json.Codec.object;
-import static io.keplerfs.json.Codec.word;
+import static io.keplerfs.base.wire.Codec.BOOLEAN;
+import static io.keplerfs.base.wire.Codec.INT;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.NODE_ID;
+import static io.keplerfs.base.wire.Codec.PAIRS;
+import static io.keplerfs.base.wire.Codec.TEXT;
+import static io.keplerfs.base.wire.Codec.TIME;
+import static io.keplerfs.base.wire.Codec.VERSION_ID;
+import static io.keplerfs.base.wire.Codec.object;
+import static io.keplerfs.base.wire.Codec.word;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketPage;
@@ -29,6 +29,7 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.Receipt;
 import io.keplerfs.VersionPage;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;

@@ -1,17 +1,18 @@
 package io.keplerfs.json;
 
-import static io.keplerfs.json.Codec.BOOLEAN;
-import static io.keplerfs.json.Codec.DOUBLE;
-import static io.keplerfs.json.Codec.INT;
-import static io.keplerfs.json.Codec.LONG;
-import static io.keplerfs.json.Codec.TEXT;
-import static io.keplerfs.json.Codec.object;
-import static io.keplerfs.json.Codec.word;
+import static io.keplerfs.base.wire.Codec.BOOLEAN;
+import static io.keplerfs.base.wire.Codec.DOUBLE;
+import static io.keplerfs.base.wire.Codec.INT;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.TEXT;
+import static io.keplerfs.base.wire.Codec.object;
+import static io.keplerfs.base.wire.Codec.word;
 
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.FailedKey;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.base.wire.Codec;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;

@@ -1,13 +1,15 @@
 package io.keplerfs.json;
 
-import static io.keplerfs.json.Codec.LONG;
-import static io.keplerfs.json.Codec.TEXT;
-import static io.keplerfs.json.Codec.TIME;
-import static io.keplerfs.json.Codec.object;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.TEXT;
+import static io.keplerfs.base.wire.Codec.TIME;
+import static io.keplerfs.base.wire.Codec.object;
 
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.UsagePage;
+import io.keplerfs.base.wire.Codec;
+import io.keplerfs.base.wire.Fields;
 import java.util.OptionalLong;
 import java.util.function.Function;
 

@@ -1,5 +1,5 @@
 /**
- * The JSON answers of the HTTP API. Each shape is one {@link io.keplerfs.json.Codec}, which the gateway writes with and the client
+ * The JSON answers of the HTTP API. Each shape is one {@link io.keplerfs.base.wire.Codec}, which the gateway writes with and the client
  * reads with. So the two cannot drift apart.
  */
 @NullMarked

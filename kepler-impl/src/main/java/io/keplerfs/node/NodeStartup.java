@@ -412,7 +412,7 @@ final class NodeStartup {
     private void checkStrength(Keyring secrets, boolean isMember) {
         secrets.weakness().ifPresent(weak -> {
             if (!isMember && options.seeds().isEmpty() && !backends.hasSeedProvider()) {
-                throw new IllegalArgumentException("no cluster is founded, because " + weak);
+                throw new WeakSecretException(weak);
             }
             log.warn(
                     "{}. {}",

@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.OptionalLibrary;
 import java.io.IOException;
 import java.time.Duration;
@@ -68,7 +69,7 @@ final class NodeConfiguration {
         String action;
         if (PropertyNames.ALL.stream().anyMatch(problem::contains)) {
             action = "Correct the properties that are named above";
-        } else if (refused instanceof IllegalArgumentException && problem.contains("secret")) {
+        } else if (refused instanceof WeakSecretException) {
             action = "Correct kepler.cluster-secret";
         } else {
             action = "Check kepler.data-directory (" + options.dataDirectory().toAbsolutePath() + ") and kepler.label ("

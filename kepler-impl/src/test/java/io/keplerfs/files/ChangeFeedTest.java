@@ -11,6 +11,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.ChangeCursor;
+import io.keplerfs.cluster.register.ExpiredCursorException;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
@@ -295,7 +296,10 @@ class ChangeFeedTest {
         cursor = before;
         assertThat(cluster.failureOf(ask(3)))
                 .isInstanceOf(PreconditionFailedException.class)
-                .hasMessageContaining("Begin again");
+                .hasMessageContaining("Begin again")
+                .satisfies(failure -> assertThat(ExpiredCursorException.in(failure))
+                        .map(ExpiredCursorException::reason)
+                        .contains(ExpiredCursorException.Reason.TOO_OLD));
         cursor = Optional.empty();
         assertThat(read(3)).extracting(Change::key).containsExactly("later");
         assertThat(read(3)).isEmpty();

@@ -98,7 +98,9 @@ class LayersTest {
         layers.put("base.async", List.of());
         layers.put("base.wire", List.of());
         layers.put("base.net", List.of());
-        List<String> base = List.of("base.async", "base.wire");
+        layers.put("base.s3", List.of("base.wire"));
+        layers.put("base.notes", List.of("base.wire", "base.s3"));
+        List<String> base = List.of("base.async", "base.wire", "base.s3", "base.notes");
         layers.put("backend.swim", with(base, "base.net"));
         layers.put("backend.tcp", with(base, "base.net"));
         layers.put("backend.disk", base);

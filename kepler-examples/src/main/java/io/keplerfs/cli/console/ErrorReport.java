@@ -8,6 +8,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.FolderException;
+import io.keplerfs.text.BucketAndKey;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -116,7 +118,7 @@ public final class ErrorReport
             message = message.replace("Nothing was changed", "This step had no effect");
         }
         if (failure instanceof NotFoundException && NEED_EXISTING_FILES.contains(command.getCommandName())) {
-            return message.replaceFirst("\\. Create it first, with 'kepler mb .*", "");
+            return message.replaceFirst(Pattern.quote(BucketAndKey.ADVICE_TO_CREATE) + ".*", "");
         } else if (failure instanceof NoSuchFileException missing) {
             return missing.getFile() + ": " + (missing.getReason() == null ? "no such file" : missing.getReason());
         } else if (failure instanceof AccessDeniedException denied) {

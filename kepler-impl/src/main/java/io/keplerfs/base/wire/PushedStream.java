@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A stream that tells when its bytes have arrived, so that its reader needs no thread while it waits. A reader that knows only
  * {@link InputStream} blocks as usual. For one reader at a time.
  */
-public abstract class PushedStream extends InputStream {
+public abstract class PushedStream extends BlockStream {
     /** A stream whose bytes are all there. It runs a reader on the thread that asks. */
     public static PushedStream of(byte[] bytes) {
         return new PushedStream() {
@@ -49,12 +49,6 @@ public abstract class PushedStream extends InputStream {
      * @param taker copies all the bytes and returns true, or leaves them to the reader. It must not wait
      */
     public void offerTo(Predicate<ByteBuffer> taker) {}
-
-    @Override
-    public final int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
 
     @Override
     public final int read(byte[] target, int offset, int length) throws IOException {

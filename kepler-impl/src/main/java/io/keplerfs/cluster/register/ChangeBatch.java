@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.register;
 
 import io.keplerfs.ChangePage;
+import io.keplerfs.cluster.register.ExpiredCursorException.Reason;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
@@ -26,10 +27,6 @@ import java.util.UUID;
 public final class ChangeBatch {
     /** The registers of a batch, and of an owner's answer. Both have more if stamps are equal. */
     static final int SIZE = 128;
-
-    /** Why a cursor from before a restore is unusable. */
-    public static final String RESTORED =
-            "the cluster was restored from a backup that is older than the cursor, so files may be gone or older";
 
     private final UUID cluster;
     private final ChangeCursor from;
@@ -98,14 +95,13 @@ public final class ChangeBatch {
      *
      * @param oldest the stamp from which the owners have kept all tombstones
      */
-    public Optional<String> whyUnusable(long oldest) {
+    public Optional<Reason> whyUnusable(long oldest) {
         if (!from.cluster().equals(cluster)) {
-            return Optional.of(
-                    "the cursor is of another cluster, or from before a restore into a new cluster or a merge");
+            return Optional.of(Reason.OTHER_CLUSTER);
         } else if (isRestored) {
-            return Optional.of(RESTORED);
+            return Optional.of(Reason.RESTORED);
         }
-        return from.complete() < oldest && missesTombstones() ? Optional.of(ChangeCursor.TOO_OLD) : Optional.empty();
+        return from.complete() < oldest && missesTombstones() ? Optional.of(Reason.TOO_OLD) : Optional.empty();
     }
 
     /** Whether an owner has removed a tombstone that lies behind its position. */

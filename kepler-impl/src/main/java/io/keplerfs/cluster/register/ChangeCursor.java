@@ -40,10 +40,6 @@ public record ChangeCursor(UUID cluster, long stage, long complete, List<Long> p
     /** For how long a cursor can be used. */
     public static final Duration LIFE = Duration.ofDays(7);
 
-    /** The only reason for the end of a cursor that is no loss of the cluster's past. */
-    public static final String TOO_OLD =
-            "the cursor is more than a week old, and the cluster has forgotten deletes since";
-
     /** Far more than the clocks of two stores differ. */
     private static final long CLOCK_MARGIN =
             StampedRegister.stampAt(Duration.ofMinutes(1).toMillis());

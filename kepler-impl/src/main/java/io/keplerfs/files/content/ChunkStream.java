@@ -3,9 +3,9 @@ package io.keplerfs.files.content;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.files.context.ApplicationCalls;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>If the caller does not use up a chunk, the loop takes it back after a while, and the stream fetches the rest again later.
  * So a stream that is open and not read holds nothing that others need.
  */
-final class ChunkStream extends InputStream implements ReadableByteChannel {
+final class ChunkStream extends BlockStream implements ReadableByteChannel {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final Loop loop;
@@ -61,12 +61,6 @@ final class ChunkStream extends InputStream implements ReadableByteChannel {
         this.nextOffset = offset;
         this.end = end;
         this.timeout = reader.timeout();
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

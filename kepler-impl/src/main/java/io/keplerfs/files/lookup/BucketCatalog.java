@@ -20,6 +20,7 @@ import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.BucketAndKey;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -411,7 +412,7 @@ public final class BucketCatalog {
     }
 
     public static NotFoundException missing(String bucket) {
-        return new NotFoundException("there is no bucket '" + bucket + "'. Create it first, with 'kepler mb " + bucket
+        return new NotFoundException("there is no bucket '" + bucket + "'" + BucketAndKey.ADVICE_TO_CREATE + bucket
                 + "', createBucket(\"" + bucket + "\") or PUT /v1/buckets/" + bucket);
     }
 

@@ -12,6 +12,8 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.ChangeBatch;
 import io.keplerfs.cluster.register.ChangeCursor;
+import io.keplerfs.cluster.register.ExpiredCursorException;
+import io.keplerfs.cluster.register.ExpiredCursorException.Reason;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
@@ -45,23 +47,20 @@ public record ChangeFeed(
     /** A node that has just started may be behind the time of the cluster. It hears that time once a second. */
     private static final Duration TIME_IS_HEARD = Duration.ofSeconds(3);
 
-    /** Before a cursor, it asks to skip the changes that are older than the first page. See {@link io.keplerfs.folder.PrefixWatch}. */
-    private static final String SKIP = "skip.";
-
     public CompletableFuture<ChangePage> page(String bucket, Optional<String> text) throws InvalidRequestException {
-        boolean skips = text.filter(given -> given.startsWith(SKIP)).isPresent();
+        boolean skips = text.filter(given -> given.startsWith(ChangePage.SKIP)).isPresent();
         Optional<ChangeCursor> cursor = text.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         skips
-                                ? ChangeCursor.parse(bucket, text.get().substring(SKIP.length()))
+                                ? ChangeCursor.parse(bucket, text.get().substring(ChangePage.SKIP.length()))
                                         .skippingOld()
                                 : ChangeCursor.parse(bucket, text.get()));
         return buckets.require(bucket, TIMEOUT)
                 .thenCompose(record ->
                         cursor.filter(given -> given.complete() < StampedRegister.stampAt(record.sinceMillis()))
                                         .isPresent()
-                                ? expired(bucket, "the cursor is of a deleted bucket with this name")
+                                ? expired(bucket, Reason.DELETED_BUCKET)
                                 : scan(bucket, record, cursor, skips));
     }
 
@@ -74,7 +73,7 @@ public record ChangeFeed(
                         : completedFuture(batch))
                 .thenCompose(batch -> {
                     long oldest = loop.time().millis() - cursorLife.toMillis();
-                    Optional<String> problem =
+                    Optional<Reason> problem =
                             batch.whyUnusable(StampedRegister.stampAt(oldest)).or(() -> whyPastIsLost(cursor));
                     if (problem.isPresent()) {
                         return expired(bucket, problem.get());
@@ -93,17 +92,19 @@ public record ChangeFeed(
     }
 
     /** Finds the losses that no mark tells of. */
-    private Optional<String> whyPastIsLost(Optional<ChangeCursor> cursor) {
+    private Optional<Reason> whyPastIsLost(Optional<ChangeCursor> cursor) {
         long forcedEpoch = views.ownership().map(now -> now.current().lineage()).orElse(0L);
         if (cursor.filter(given -> given.stage() < 2 * forcedEpoch).isPresent()) {
-            return Optional.of("an operator has forced a view since the cursor, so files may be gone or older");
+            return Optional.of(Reason.FORCED_VIEW);
         }
-        return isFromTheFuture(cursor) ? Optional.of(ChangeBatch.RESTORED) : Optional.empty();
+        return isFromTheFuture(cursor) ? Optional.of(Reason.RESTORED) : Optional.empty();
     }
 
-    private static CompletableFuture<ChangePage> expired(String bucket, String why) {
-        return failedFuture(new PreconditionFailedException("the change feed of " + bucket + " cannot go on: " + why
-                + ". Begin again without a cursor, and forget the files that the feed does not name"));
+    private static CompletableFuture<ChangePage> expired(String bucket, Reason reason) {
+        ExpiredCursorException cause = new ExpiredCursorException(bucket, reason);
+        return failedFuture(new PreconditionFailedException(
+                cause.getMessage() + ". Begin again without a cursor, and forget the files that the feed does not name",
+                cause));
     }
 
     private CompletableFuture<ChangePage> read(String bucket, BucketRecord record, ChangeBatch batch) {

@@ -3,6 +3,7 @@ package io.keplerfs.files.lookup;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PartInfo;
+import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.replication.ChunkRef;
@@ -67,7 +68,7 @@ public record SalvagedVersion(
     }
 
     /** Reads the content chunk by chunk. */
-    private final class Content extends InputStream {
+    private final class Content extends BlockStream {
 
         private final Iterator<ChunkPage> pages =
                 ChunkPage.of(version.manifest()).iterator();
@@ -75,12 +76,6 @@ public record SalvagedVersion(
         private ByteBuffer data = ByteBuffer.allocate(0);
 
         private long left = version.manifest().sizeBytes();
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
 
         @Override
         public int read(byte[] into, int offset, int length) throws IOException {

@@ -12,8 +12,9 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.base.async.Times;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.cluster.register.ChangeCursor;
+import io.keplerfs.cluster.register.ExpiredCursorException;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -353,10 +354,9 @@ public final class BucketFollower implements AutoCloseable {
         private Batch afterExpiry(Delivery open, KeplerException expired) throws IOException {
             // The cursor of a deleted bucket expires too. The next step finds that its rule is gone.
             if (source().filter(state::isOf).isPresent()) {
-                long completeMillis = state.cursor
-                        .flatMap(cursor -> BucketFollower.completeMillis(feed.name(), cursor))
-                        .orElse(clock.clusterMillis());
-                open.cursorExpired(Duration.ofMillis(clock.clusterMillis() - completeMillis), describe(expired));
+                Optional<ExpiredCursorException> cause = ExpiredCursorException.in(expired);
+                boolean isOnlyOld = cause.isPresent() && cause.get().reason() == ExpiredCursorException.Reason.TOO_OLD;
+                open.cursorExpired(isOnlyOld, describe(cause.isPresent() ? cause.get() : expired));
                 log.warn(
                         "the {} of {} to {} begins again with every file: {}",
                         rule.kind().word(),

@@ -4,7 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
@@ -123,11 +123,11 @@ public interface Delivery extends AutoCloseable {
     /**
      * Runs when the feed cannot go on from the stored cursor. If it returns, the follower begins again with every file.
      *
-     * @param lag the age of the cursor
-     * @param why the refusal of the feed
+     * @param isOnlyOld false if the cluster may have lost a part of its past
+     * @param why the refusal of the feed, for people
      * @throws OperatorNeededException if the operator must decide
      */
-    void cursorExpired(Duration lag, String why) throws IOException;
+    void cursorExpired(boolean isOnlyOld, String why) throws IOException;
 
     /** May run beside other calls, which should then fail. */
     @Override

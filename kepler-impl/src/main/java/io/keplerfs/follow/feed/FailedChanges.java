@@ -2,14 +2,10 @@ package io.keplerfs.follow.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.Change;
 import io.keplerfs.admin.FollowerStatus.FailedKey;
-import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.text.Excerpt;
-import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +26,16 @@ public final class FailedChanges {
     private static final int FORMAT = 1;
 
     private record Refusal(Change change, String reason) {}
+
+    private static final Codec<Refusal> REFUSAL = Codec.object(json -> new Refusal(
+            new Change(
+                    json.field("key", of -> of.change.key(), Codec.TEXT),
+                    json.field("version", of -> of.change.version(), Codec.VERSION_ID),
+                    json.field("deleted", of -> of.change.deleted(), Codec.BOOLEAN),
+                    ""),
+            json.field("reason", Refusal::reason, Codec.TEXT)));
+
+    private static final Codec<List<Refusal>> JSON = REFUSAL.listIn(FORMAT, "failed");
 
     private final Map<String, Refusal> byKey = new TreeMap<>();
     private boolean isStored = true;
@@ -69,38 +75,16 @@ public final class FailedChanges {
     }
 
     byte[] toBytes() {
-        JsonArray failed = new JsonArray();
-        for (Refusal refusal : byKey.values()) {
-            JsonObject json = new JsonObject();
-            json.addProperty("key", refusal.change.key());
-            json.addProperty("version", refusal.change.version().toString());
-            json.addProperty("deleted", refusal.change.deleted());
-            json.addProperty("reason", refusal.reason);
-            failed.add(json);
-        }
-        JsonObject file = new JsonObject();
-        file.addProperty("format", FORMAT);
-        file.add("failed", failed);
-        return (file + "\n").getBytes(UTF_8);
+        return JSON.write(List.copyOf(byKey.values())).getBytes(UTF_8);
     }
 
     /** Empty if somebody has put another file in its place. */
     public static Optional<FailedChanges> fromBytes(byte[] content) {
-        try {
-            JsonObject file = StrictJson.parseAnswer(new String(content, UTF_8)).getAsJsonObject();
+        return JSON.parse(new String(content, UTF_8)).map(refusals -> {
             FailedChanges read = new FailedChanges();
-            for (JsonElement element : file.getAsJsonArray("failed")) {
-                JsonObject json = element.getAsJsonObject();
-                VersionId version = VersionId.parse(json.get("version").getAsString());
-                boolean deleted = json.get("deleted").getAsBoolean();
-                read.add(
-                        new Change(json.get("key").getAsString(), version, deleted, ""),
-                        json.get("reason").getAsString());
-            }
+            refusals.forEach(refusal -> read.add(refusal.change, refusal.reason));
             read.markStored();
-            return file.get("format").getAsInt() == FORMAT ? Optional.of(read) : Optional.empty();
-        } catch (RuntimeException malformed) {
-            return Optional.empty();
-        }
+            return read;
+        });
     }
 }

@@ -1,14 +1,16 @@
 package io.keplerfs.follow.feed;
 
+import static io.keplerfs.base.wire.Codec.BOOLEAN;
+import static io.keplerfs.base.wire.Codec.INT;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.TEXT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.FollowerStatus;
-import io.keplerfs.base.wire.FollowRule;
-import io.keplerfs.base.wire.StrictJson;
-import java.util.Locale;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.wire.Codec;
+import io.keplerfs.base.wire.Fields;
 import java.util.Optional;
 
 /**
@@ -17,6 +19,7 @@ import java.util.Optional;
  */
 public final class FollowerState {
     private static final int FORMAT = 1;
+    private static final Codec<FollowerState> JSON = Codec.object(FollowerState::shape);
 
     private final FollowerStatus.Kind kind;
 
@@ -108,61 +111,34 @@ public final class FollowerState {
     }
 
     byte[] toBytes() {
-        JsonObject json = new JsonObject();
-        json.addProperty("format", FORMAT);
-        json.addProperty("kind", kind.word());
-        json.addProperty("created", created);
-        json.addProperty("start", start);
-        cursor.ifPresent(text -> json.addProperty("cursor", text));
-        if (!memo.isEmpty()) {
-            json.addProperty("memo", memo);
-        }
-        complete.ifPresent(millis -> json.addProperty("complete", millis));
-        comparing.ifPresent(position -> json.addProperty("comparing", position));
-        json.addProperty("compared", compared);
-        if (!note.isEmpty()) {
-            json.addProperty("note", note);
-        }
-        json.addProperty("failedKeys", failedKeys);
-        json.addProperty("retried", retried);
-        json.addProperty("resumes", resumes);
-        json.addProperty("changes", changes);
-        json.addProperty("bytes", bytes);
-        json.addProperty("node", node);
-        json.addProperty("problem", problem);
-        json.addProperty("stopped", stopped);
-        return (json + "\n").getBytes(UTF_8);
+        return JSON.write(this).getBytes(UTF_8);
     }
 
     /** Empty if somebody has put another file in its place. */
     public static Optional<FollowerState> fromBytes(byte[] content) {
-        try {
-            JsonObject json = StrictJson.parse(new String(content, UTF_8)).getAsJsonObject();
-            return json.get("format").getAsInt() == FORMAT ? Optional.of(fromJson(json)) : Optional.empty();
-        } catch (RuntimeException malformed) {
-            return Optional.empty();
-        }
+        return JSON.parse(new String(content, UTF_8));
     }
 
-    private static FollowerState fromJson(JsonObject json) {
+    private static FollowerState shape(Fields<FollowerState> json) {
+        json.format(FORMAT);
         FollowerState state = new FollowerState(
-                FollowerStatus.Kind.valueOf(json.get("kind").getAsString().toUpperCase(Locale.ROOT)),
-                json.get("created").getAsLong(),
-                json.get("start").getAsLong());
-        state.cursor = Optional.ofNullable(json.get("cursor")).map(JsonElement::getAsString);
-        state.memo = json.has("memo") ? json.get("memo").getAsString() : "";
-        state.complete = Optional.ofNullable(json.get("complete")).map(JsonElement::getAsLong);
-        state.comparing = Optional.ofNullable(json.get("comparing")).map(JsonElement::getAsString);
-        state.compared = json.get("compared").getAsLong();
-        state.note = json.has("note") ? json.get("note").getAsString() : "";
-        state.failedKeys = json.get("failedKeys").getAsInt();
-        state.retried = json.get("retried").getAsLong();
-        state.resumes = json.get("resumes").getAsInt();
-        state.changes = json.get("changes").getAsLong();
-        state.bytes = json.get("bytes").getAsLong();
-        state.node = json.get("node").getAsString();
-        state.problem = json.get("problem").getAsString();
-        state.stopped = json.get("stopped").getAsBoolean();
+                json.field("kind", of -> of.kind, Codec.word(FollowerStatus.Kind.class)),
+                json.field("created", of -> of.created, LONG),
+                json.field("start", of -> of.start, LONG));
+        state.cursor = json.optional("cursor", of -> of.cursor, TEXT);
+        state.memo = json.fieldUnless("", "memo", of -> of.memo, TEXT);
+        state.complete = json.optional("complete", of -> of.complete, LONG);
+        state.comparing = json.optional("comparing", of -> of.comparing, TEXT);
+        state.compared = json.field("compared", of -> of.compared, LONG);
+        state.note = json.fieldUnless("", "note", of -> of.note, TEXT);
+        state.failedKeys = json.field("failedKeys", of -> of.failedKeys, INT);
+        state.retried = json.field("retried", of -> of.retried, LONG);
+        state.resumes = json.field("resumes", of -> of.resumes, INT);
+        state.changes = json.field("changes", of -> of.changes, LONG);
+        state.bytes = json.field("bytes", of -> of.bytes, LONG);
+        state.node = json.field("node", of -> of.node, TEXT);
+        state.problem = json.field("problem", of -> of.problem, TEXT);
+        state.stopped = json.field("stopped", of -> of.stopped, BOOLEAN);
         return state;
     }
 }

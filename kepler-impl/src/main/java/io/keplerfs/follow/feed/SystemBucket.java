@@ -10,7 +10,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.wire.ReservedNotes;
+import io.keplerfs.base.notes.ReservedNotes;
 import java.util.concurrent.CompletableFuture;
 
 /**

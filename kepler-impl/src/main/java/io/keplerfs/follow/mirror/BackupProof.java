@@ -94,7 +94,7 @@ final class BackupProof implements AutoCloseable {
     }
 
     void recordGap(String detail) {
-        walk.record(new MirrorCopy.Finding(SiteKeys.CLAIM, MirrorCopy.Outcome.MISSING, 0, detail));
+        walk.record(new MirrorCopy.Finding(SiteKeys.CLAIM, MirrorCopy.Outcome.MISSING, 0, detail, true));
     }
 
     /** Empty without an index. */

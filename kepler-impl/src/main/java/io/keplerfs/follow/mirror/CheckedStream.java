@@ -5,11 +5,12 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.wire.BlockStream;
 import java.io.IOException;
 import java.io.InputStream;
 
 /** Fails in place of returning the last bytes of a file, if the file has another SHA-256. So no put of it can succeed. */
-final class CheckedStream extends InputStream {
+final class CheckedStream extends BlockStream {
     private final InputStream in;
     private final String key;
     private final String sha256;
@@ -41,12 +42,6 @@ final class CheckedStream extends InputStream {
             }
         }
         return hasher.hash().toString();
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
     }
 
     @Override

@@ -1,17 +1,21 @@
 package io.keplerfs.follow.mirror;
 
+import static io.keplerfs.base.wire.Codec.BOOLEAN;
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.TEXT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.Notes;
-import io.keplerfs.base.wire.ReservedNotes;
-import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.wire.Codec;
+import io.keplerfs.base.wire.Fields;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -60,9 +64,7 @@ record MirrorClaim(
     static final int MAX_BYTES = 8 * BucketSettings.MAX_NOTES_BYTES;
 
     private static final int FORMAT = 1;
-
-    /** S3 writes this note by itself in each round of its lifecycle rules. */
-    private static final String LAST_LIFECYCLE_ROUND = "s3.lifecycle-round";
+    private static final Codec<MirrorClaim> JSON = Codec.object(MirrorClaim::shape);
 
     private static final Site.Description AS_JSON =
             new Site.Description("application/json", Map.of(), Notes.NONE, List.of());
@@ -81,7 +83,7 @@ record MirrorClaim(
     /** What a claim keeps of the settings. */
     static BucketSettings kept(BucketSettings settings) {
         return ReservedNotes.withoutRules(settings)
-                .withoutNote(LAST_LIFECYCLE_ROUND)
+                .withoutNote(S3Notes.LIFECYCLE_ROUND)
                 .withoutNote(MirrorRestore.RESTORED_FROM);
     }
 
@@ -106,48 +108,29 @@ record MirrorClaim(
     }
 
     static Optional<MirrorClaim> parse(String text) {
-        try {
-            JsonObject json = StrictJson.parseAnswer(text).getAsJsonObject();
-            return json.get("format").getAsInt() != FORMAT
-                    ? Optional.empty()
-                    : Optional.of(new MirrorClaim(
-                            json.get("bucket").getAsString(),
-                            json.get("createdAt").getAsLong(),
-                            NotesJson.settings(json.getAsJsonObject("settings")),
-                            new MirrorMark(
-                                    json.get("run").getAsString(),
-                                    json.get("step").getAsLong()),
-                            json.get("serial").getAsLong(),
-                            json.get("forcedEpoch").getAsLong(),
-                            new Coverage(
-                                    json.get("complete").getAsBoolean(),
-                                    json.get("firstCompleteAt").getAsLong(),
-                                    json.get("failedKeys").getAsBoolean(),
-                                    json.has("indexSince")
-                                            ? json.get("indexSince").getAsLong()
-                                            : 0)));
-        } catch (RuntimeException anyOtherFile) {
-            return Optional.empty();
-        }
+        return JSON.parse(text);
     }
 
     String toJson() {
-        JsonObject json = new JsonObject();
-        json.addProperty("format", FORMAT);
-        json.addProperty("bucket", bucket);
-        json.addProperty("createdAt", createdMillis);
-        json.addProperty("run", mark.run());
-        json.addProperty("step", mark.step());
-        json.addProperty("serial", serial);
-        json.addProperty("forcedEpoch", forcedEpoch);
-        json.addProperty("complete", coverage.isComplete());
-        json.addProperty("firstCompleteAt", coverage.firstCompleteMillis());
-        json.addProperty("failedKeys", coverage.hasFailedKeys());
-        if (coverage.indexSinceMillis() > 0) {
-            json.addProperty("indexSince", coverage.indexSinceMillis());
-        }
-        json.add("settings", NotesJson.of(settings));
-        return json.toString();
+        return JSON.text(this);
+    }
+
+    private static MirrorClaim shape(Fields<MirrorClaim> json) {
+        json.format(FORMAT);
+        String bucket = json.field("bucket", MirrorClaim::bucket, TEXT);
+        long createdMillis = json.field("createdAt", MirrorClaim::createdMillis, LONG);
+        MirrorMark mark = new MirrorMark(
+                json.field("run", of -> of.mark.run(), TEXT), json.field("step", of -> of.mark.step(), LONG));
+        long serial = json.field("serial", MirrorClaim::serial, LONG);
+        long forcedEpoch = json.field("forcedEpoch", MirrorClaim::forcedEpoch, LONG);
+        Coverage coverage = new Coverage(
+                json.field("complete", of -> of.coverage.isComplete, BOOLEAN),
+                json.field("firstCompleteAt", of -> of.coverage.firstCompleteMillis, LONG),
+                json.field("failedKeys", of -> of.coverage.hasFailedKeys, BOOLEAN),
+                json.fieldUnless(0L, "indexSince", of -> of.coverage.indexSinceMillis, LONG));
+        BucketSettings settings =
+                json.field("settings", MirrorClaim::settings, Codec.ofTree(NotesJson::of, NotesJson::settings));
+        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage);
     }
 
     /** @param seen the claim that it replaces */

@@ -7,7 +7,6 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.targets.KeyRefusedException;
@@ -167,9 +166,9 @@ public final class MirrorDelivery implements Delivery {
 
     /** Unless the cursor is only too old, the cluster has lost a part of its past. The backup may be all that is left of it. */
     @Override
-    public void cursorExpired(Duration lag, String why) throws IOException {
-        if (!why.contains(ChangeCursor.TOO_OLD)) {
-            throw guard.doubt(why.replaceFirst("\\. Begin again.*", ""));
+    public void cursorExpired(boolean isOnlyOld, String why) throws IOException {
+        if (!isOnlyOld) {
+            throw guard.doubt(why);
         }
     }
 

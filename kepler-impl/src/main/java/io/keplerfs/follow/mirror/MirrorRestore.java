@@ -9,6 +9,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -21,12 +22,6 @@ record MirrorRestore(
         KeplerCluster cluster, String name, Site site, FileWalk walk, MirrorCopy.RestoreOptions options, Instant now) {
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     static final String RESTORED_FROM = "kepler.restored-from";
-
-    /** This note of S3 comes last, so that its rules remove nothing while files still arrive. */
-    private static final String LIFECYCLE_RULES = "s3.lifecycle";
-
-    /** It names its bucket. In one with another name, a wildcard could let its grants match, and not its denials. */
-    private static final String POLICY = "s3.policy";
 
     MirrorCopy.Report run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
@@ -60,10 +55,11 @@ record MirrorRestore(
         options.maxAge()
                 .ifPresent(age ->
                         proof.requireCompleteSince(options.time().orElse(now).minus(age)));
+        // A policy names its bucket. Under another name, a wildcard could let its grants match, and not its denials.
         BucketSettings settings = other.map(
-                        from -> original.withNote(RESTORED_FROM, from).withoutNote(POLICY))
+                        from -> original.withNote(RESTORED_FROM, from).withoutNote(S3Notes.POLICY))
                 .orElse(original);
-        addSettings(settings, Maps.filterKeys(settings.notes(), note -> !note.equals(LIFECYCLE_RULES)));
+        addSettings(settings, Maps.filterKeys(settings.notes(), note -> !note.equals(S3Notes.LIFECYCLE)));
         BucketSettings present = walk.insist(() -> cluster.bucketInfo(name)).settings();
         CopyAccess access = claim.map(of -> CopyAccess.between(of.bucket(), of.settings(), name, present))
                 .orElse(CopyAccess.UNKNOWN_SOURCE);

@@ -2,18 +2,14 @@ package io.keplerfs.follow.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.wire.JsonTrees;
-import io.keplerfs.base.wire.ReservedNotes;
-import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,6 +39,18 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
     static final MirrorRuns NONE = new MirrorRuns(0, "", 0, List.of());
 
     private static final int FORMAT = 1;
+
+    private static final Codec<MirrorMark> MARK = Codec.object(json -> new MirrorMark(
+            json.field("run", MirrorMark::run, Codec.TEXT), json.field("step", MirrorMark::step, Codec.LONG)));
+
+    private static final Codec<MirrorRuns> JSON = Codec.object(json -> {
+        json.format(FORMAT);
+        return new MirrorRuns(
+                json.field("salt", MirrorRuns::salt, Codec.LONG),
+                json.field("doubt", MirrorRuns::doubt, Codec.TEXT),
+                json.field("serial", MirrorRuns::serial, Codec.LONG),
+                json.field("runs", MirrorRuns::runs, MARK.list()));
+    });
 
     /** Only nodes that have lost their lease write at the same time. */
     private static final int ATTEMPTS = 5;
@@ -98,42 +106,12 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
     }
 
     String toJson() {
-        JsonArray marks = new JsonArray();
-        for (MirrorMark run : runs) {
-            JsonObject mark = new JsonObject();
-            mark.addProperty("run", run.run());
-            mark.addProperty("step", run.step());
-            marks.add(mark);
-        }
-        JsonObject json = new JsonObject();
-        json.addProperty("format", FORMAT);
-        json.addProperty("salt", salt);
-        json.addProperty("doubt", doubt);
-        json.addProperty("serial", serial);
-        json.add("runs", marks);
-        return json.toString();
+        return JSON.text(this);
     }
 
     /** A text that this release cannot read is a reason for doubt. */
     static MirrorRuns parse(String text) {
-        MirrorRuns unreadable = NONE.withDoubt("its record of what it has sent cannot be read");
-        try {
-            JsonObject json = StrictJson.parse(text).getAsJsonObject();
-            List<MirrorMark> runs = JsonTrees.elements(json.getAsJsonArray("runs")).stream()
-                    .map(JsonElement::getAsJsonObject)
-                    .map(mark -> new MirrorMark(
-                            mark.get("run").getAsString(), mark.get("step").getAsLong()))
-                    .toList();
-            return json.get("format").getAsInt() == FORMAT
-                    ? new MirrorRuns(
-                            json.get("salt").getAsLong(),
-                            json.get("doubt").getAsString(),
-                            json.get("serial").getAsLong(),
-                            runs)
-                    : unreadable;
-        } catch (RuntimeException malformed) {
-            return unreadable;
-        }
+        return JSON.parse(text).orElseGet(() -> NONE.withDoubt("its record of what it has sent cannot be read"));
     }
 
     /** Where a cluster keeps the runs of one mirror. */

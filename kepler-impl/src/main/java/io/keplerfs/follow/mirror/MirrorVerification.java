@@ -10,7 +10,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

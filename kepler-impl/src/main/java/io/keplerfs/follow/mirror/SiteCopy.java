@@ -10,7 +10,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;

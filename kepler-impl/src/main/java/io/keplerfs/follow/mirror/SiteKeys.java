@@ -9,7 +9,7 @@ import java.util.Optional;
 public final class SiteKeys {
     static final String CLAIM = ".kepler/claim";
 
-    private static final String RESERVED = ".kepler/";
+    public static final String RESERVED = ".kepler/";
     private static final String MOVED = RESERVED + "files/";
 
     private SiteKeys() {}

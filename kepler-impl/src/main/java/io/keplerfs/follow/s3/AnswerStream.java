@@ -1,5 +1,6 @@
 package io.keplerfs.follow.s3;
 
+import io.keplerfs.base.wire.BlockStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -20,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The body of an answer, for one reader. The stream of the JDK would wait for ever for a server that stalls after its headers. */
-final class AnswerStream extends InputStream implements HttpResponse.BodySubscriber<InputStream> {
+final class AnswerStream extends BlockStream implements HttpResponse.BodySubscriber<InputStream> {
     /** Buffers, or the end of the body. */
     private record Arrival(
             List<ByteBuffer> buffers,
@@ -64,12 +65,6 @@ final class AnswerStream extends InputStream implements HttpResponse.BodySubscri
     @Override
     public void onComplete() {
         arrivals.add(new Arrival(List.of(), true, null));
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
     }
 
     @Override

@@ -6,24 +6,20 @@ import com.google.common.base.Ascii;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.Notes;
-import io.keplerfs.base.wire.JsonTrees;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.Site.Description;
 import io.keplerfs.json.NotesJson;
 import java.io.IOException;
 import java.net.http.HttpHeaders;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * Stores type, metadata, notes and the table of parts of a file with its object. The header has one of two forms:
@@ -45,9 +41,29 @@ record DescriptionHeader(S3Sender sender) {
     private static final String BY_HASH = FORMAT + "sha256:";
     private static final String USER_METADATA = "x-amz-meta-";
 
+    private static final Codec<Site.Part> PART = new Codec<>(
+            (out, part) -> out.beginArray()
+                    .value(part.number())
+                    .value(part.sizeBytes())
+                    .value(part.tag())
+                    .endArray(),
+            json -> {
+                JsonArray line = json.getAsJsonArray();
+                return new Site.Part(
+                        line.get(0).getAsInt(),
+                        line.get(1).getAsLong(),
+                        line.get(2).getAsString());
+            });
+
+    static final Codec<Description> JSON = Codec.object(json -> new Description(
+            json.field("type", Description::contentType, Codec.TEXT),
+            json.field("metadata", Description::metadata, Codec.SORTED_PAIRS),
+            json.field("notes", Description::notes, Codec.ofTree(NotesJson::of, NotesJson::notes)),
+            json.field("parts", Description::parts, PART.list())));
+
     /** Returns the value of the header, after it has written the object that a long description needs. */
     String store(Description description) throws IOException {
-        byte[] json = toJson(description).toString().getBytes(UTF_8);
+        byte[] json = JSON.text(description).getBytes(UTF_8);
         String inline = FORMAT + Base64.getUrlEncoder().withoutPadding().encodeToString(json);
         if (inline.length() <= MAX_LENGTH) {
             return inline;
@@ -81,7 +97,7 @@ record DescriptionHeader(S3Sender sender) {
             byte[] text = json.length > 0
                     ? json
                     : Base64.getUrlDecoder().decode(value.get().substring(FORMAT.length()));
-            return fromJson(StrictJson.parseAnswer(new String(text, UTF_8)).getAsJsonObject());
+            return JSON.read(StrictJson.parseAnswer(new String(text, UTF_8)));
         } catch (RuntimeException malformed) { // Gson has a type for each way in which a tree can differ
             throw new CorruptFileException("the header " + NAME + " is damaged", malformed);
         }
@@ -111,38 +127,5 @@ record DescriptionHeader(S3Sender sender) {
         });
         String type = headers.firstValue("Content-Type").orElse("application/octet-stream");
         return new Description(type, metadata, Notes.NONE, List.of());
-    }
-
-    private static JsonObject toJson(Description description) {
-        JsonObject metadata = new JsonObject();
-        new TreeMap<>(description.metadata()).forEach(metadata::addProperty);
-        JsonArray parts = new JsonArray();
-        for (Site.Part part : description.parts()) {
-            JsonArray line = new JsonArray();
-            line.add(part.number());
-            line.add(part.sizeBytes());
-            line.add(part.tag());
-            parts.add(line);
-        }
-        JsonObject json = new JsonObject();
-        json.addProperty("type", description.contentType());
-        json.add("metadata", metadata);
-        json.add("notes", NotesJson.of(description.notes()));
-        json.add("parts", parts);
-        return json;
-    }
-
-    private static Description fromJson(JsonObject json) {
-        Map<String, String> metadata = new HashMap<>();
-        JsonTrees.members(json.getAsJsonObject("metadata"))
-                .forEach((name, text) -> metadata.put(name, text.getAsString()));
-        List<Site.Part> parts = new ArrayList<>();
-        for (JsonElement part : json.getAsJsonArray("parts")) {
-            JsonArray line = part.getAsJsonArray();
-            parts.add(new Site.Part(
-                    line.get(0).getAsInt(), line.get(1).getAsLong(), line.get(2).getAsString()));
-        }
-        return new Description(
-                json.get("type").getAsString(), metadata, NotesJson.notes(json.getAsJsonObject("notes")), parts);
     }
 }

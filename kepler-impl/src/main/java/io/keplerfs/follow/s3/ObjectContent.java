@@ -1,6 +1,7 @@
 package io.keplerfs.follow.s3;
 
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.follow.mirror.Site;
 import java.io.EOFException;
 import java.io.IOException;
@@ -57,7 +58,7 @@ record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Des
                 "the object in " + site + " has changed while it was read: " + get.describe());
     }
 
-    private final class Range extends InputStream {
+    private final class Range extends BlockStream {
         private final long end;
         private long position;
         private @Nullable InputStream body;
@@ -65,12 +66,6 @@ record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Des
         Range(long position, long end) {
             this.position = position;
             this.end = end;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
         }
 
         @Override

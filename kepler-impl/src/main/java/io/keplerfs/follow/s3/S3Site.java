@@ -5,6 +5,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.work.Retry;
@@ -225,7 +226,7 @@ public final class S3Site implements Site {
         try {
             return step.run();
         } catch (ErrorAnswer error) {
-            if (!error.isUnclear() || key.startsWith(".kepler/") || !uploads.takesOtherFiles(error)) {
+            if (!error.isUnclear() || key.startsWith(SiteKeys.RESERVED) || !uploads.takesOtherFiles(error)) {
                 throw error.explained(site);
             }
         }

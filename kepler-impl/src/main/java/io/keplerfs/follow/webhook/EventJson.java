@@ -5,7 +5,8 @@ import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
-import io.keplerfs.base.wire.S3Names;
+import io.keplerfs.base.s3.S3Names;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -41,7 +42,7 @@ record EventJson(BucketInfo bucket, String region) {
 
     String of(Event event, String configurationId) {
         String owner = event.newest
-                .map(version -> version.file().notes().pairs().get(S3Names.OWNER_NOTE))
+                .map(version -> version.file().notes().pairs().get(S3Notes.OWNER))
                 .orElse(bucketOwner());
         JsonObject response = pair("x-amz-request-id", event.write.toString());
         response.addProperty("x-amz-id-2", HOST);
@@ -67,7 +68,7 @@ record EventJson(BucketInfo bucket, String region) {
     }
 
     private String bucketOwner() {
-        return bucket.settings().notes().getOrDefault(S3Names.OWNER_NOTE, "root");
+        return bucket.settings().notes().getOrDefault(S3Notes.OWNER, "root");
     }
 
     private JsonObject bucketJson() {

@@ -9,8 +9,8 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Versions;
-import io.keplerfs.base.wire.FollowRule;
-import io.keplerfs.base.wire.WebhookOptions;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.targets.KeyRefusedException;
@@ -19,7 +19,6 @@ import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.webhook.EventJson.Event;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -157,10 +156,10 @@ public final class WebhookDelivery implements Delivery {
 
     /** An event for every file could flood the receiver, and no event would hide a gap. So the operator chooses. */
     @Override
-    public void cursorExpired(Duration lag, String why) throws OperatorNeededException {
+    public void cursorExpired(boolean isOnlyOld, String why) throws OperatorNeededException {
         throw new OperatorNeededException("events may be lost. Run 'kepler webhook resume " + bucket + " "
                 + link.target().name()
                 + "' with '--from now', or with '--from all' for an event of each file. The cause: "
-                + why.replaceFirst("\\. Begin again.*", ""));
+                + why);
     }
 }

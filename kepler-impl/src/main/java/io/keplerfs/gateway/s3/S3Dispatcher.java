@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.AccessKey;
-import io.keplerfs.base.wire.ReservedNotes;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.gateway.s3.browser.Cors;
 import io.keplerfs.gateway.s3.browser.CorsRules;
 import io.keplerfs.gateway.s3.call.Call;

@@ -2,7 +2,7 @@ package io.keplerfs.gateway.s3;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.Authenticator;
-import io.keplerfs.base.wire.WebhookOptions;
+import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.gateway.s3.bucket.LifecycleRounds;
 import io.keplerfs.gateway.s3.bucket.LifecycleTime;
 import io.keplerfs.gateway.s3.call.S3Context;

@@ -25,6 +25,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
 import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -54,19 +55,13 @@ record BucketRestore(
         Consumer<Result> listener,
         Consumer<String> losses) {
 
-    /** This note of S3 comes last. Its rules would expire an older version that is the current one for a moment. */
-    private static final String LIFECYCLE_RULES = "s3.lifecycle";
-
-    /** The running cluster writes this note itself. */
-    private static final String LAST_LIFECYCLE_ROUND = "s3.lifecycle-round";
-
     /** @param files the versions of each key, the oldest first. They are read twice if the bucket keeps versions */
     void run(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
         Map<String, String> notes = Maps.filterKeys(
-                settings.notes(), note -> !note.equals(LAST_LIFECYCLE_ROUND) && !note.equals(ExpiredHistory.NOTE));
-        restoreNotes(Maps.filterKeys(notes, note -> !note.equals(LIFECYCLE_RULES)));
+                settings.notes(), note -> !note.equals(S3Notes.LIFECYCLE_ROUND) && !note.equals(ExpiredHistory.NOTE));
+        restoreNotes(Maps.filterKeys(notes, note -> !note.equals(S3Notes.LIFECYCLE)));
         restoreFiles(files);
-        restoreNotes(Maps.filterKeys(notes, LIFECYCLE_RULES::equals));
+        restoreNotes(Maps.filterKeys(notes, S3Notes.LIFECYCLE::equals));
     }
 
     private void restoreFiles(Iterable<Iterable<SalvagedVersion>> files) throws IOException {

@@ -15,7 +15,7 @@ import io.keplerfs.admin.FollowerStatus.FailedKey;
 import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.KeyRefusedException;
@@ -112,7 +112,7 @@ class BucketFollowerTest {
         }
 
         @Override
-        public void cursorExpired(Duration lag, String why) throws IOException {
+        public void cursorExpired(boolean isOnlyOld, String why) throws IOException {
             if (!acceptsExpiry) {
                 throw new OperatorNeededException("choose where to go on");
             }

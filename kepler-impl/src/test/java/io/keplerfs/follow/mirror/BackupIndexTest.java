@@ -154,6 +154,36 @@ class BackupIndexTest {
     }
 
     @Test
+    void aFileWhoseEntryCannotBeReadIsReportedOnce() throws IOException {
+        write("a", "b");
+        Site site = two.siteWith((method, arguments) -> {
+            if (method.equals("stat") && arguments[0].equals("a")) {
+                throw new UnavailableException("busy");
+            }
+        });
+
+        for (RestoreOptions options : List.of(CURRENT, CURRENT.withTime(moment()))) {
+            Report report = two.copyOf(newName(), site).restore(options, two.findings::add);
+            assertThat(report.counts()).isEqualTo(Map.of(RESTORED, 1L, MirrorCopy.Outcome.FAILED, 1L));
+        }
+    }
+
+    @Test
+    void aCopyThatVanishesBetweenTwoAttemptsIsMissing() throws IOException {
+        write("a", "b");
+        Site site = two.siteWith((method, arguments) -> {
+            if (method.equals("stat") && arguments[0].equals("a") && two.copies.exists("a")) {
+                two.copies.delete("a");
+                throw new UnavailableException("busy");
+            }
+        });
+
+        Report report = two.copyOf(newName(), site).restore(CURRENT, two.findings::add);
+
+        assertThat(report.counts()).isEqualTo(Map.of(RESTORED, 1L, MISSING, 1L));
+    }
+
+    @Test
     void copiesThatHaveVanishedAreNamed() throws IOException {
         write("a", "b", "c");
         two.copies.delete("a");

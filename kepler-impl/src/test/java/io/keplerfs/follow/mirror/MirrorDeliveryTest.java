@@ -22,8 +22,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.base.wire.FollowRule;
-import io.keplerfs.cluster.register.ChangeCursor;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
@@ -277,11 +276,10 @@ class MirrorDeliveryTest {
     @Test
     void onlyACursorThatHasExpiredByItsAgeLetsTheMirrorGoOn() throws IOException {
         MirrorDelivery mirror = two.mirror("a");
-        mirror.cursorExpired(Duration.ofDays(8), ChangeCursor.TOO_OLD);
+        mirror.cursorExpired(true, "it is old");
         mirror.beforeChanges(List.of());
 
-        assertThatThrownBy(() ->
-                        mirror.cursorExpired(Duration.ofDays(8), "a view was forced. Begin again without a cursor"))
+        assertThatThrownBy(() -> mirror.cursorExpired(false, "a view was forced"))
                 .isInstanceOf(OperatorNeededException.class);
         assertThatThrownBy(() -> two.begin(2))
                 .hasMessageContaining("because a view was forced. 'kepler mirror restore");

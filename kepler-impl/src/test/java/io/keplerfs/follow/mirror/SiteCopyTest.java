@@ -31,7 +31,7 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;

@@ -40,7 +40,7 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.backend.disk.directory.NodeFile;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;

@@ -13,7 +13,7 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.IndexCheck;
 import io.keplerfs.follow.mirror.KeplerSite;
@@ -467,7 +467,7 @@ final class MirrorSimulation implements FaultySite.Faults {
         }
 
         @Override
-        public void cursorExpired(Duration lag, String why) throws OperatorNeededException {
+        public void cursorExpired(boolean isOnlyOld, String why) throws OperatorNeededException {
             throw new OperatorNeededException(why);
         }
     }
@@ -527,8 +527,8 @@ final class MirrorSimulation implements FaultySite.Faults {
         }
 
         @Override
-        public void cursorExpired(Duration lag, String why) throws IOException {
-            watch(() -> mirror.cursorExpired(lag, why));
+        public void cursorExpired(boolean isOnlyOld, String why) throws IOException {
+            watch(() -> mirror.cursorExpired(isOnlyOld, why));
         }
     }
 }

@@ -10,7 +10,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.access.Caller;
 import io.keplerfs.admin.Right;
-import io.keplerfs.base.wire.ReservedNotes;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.NotesJson;

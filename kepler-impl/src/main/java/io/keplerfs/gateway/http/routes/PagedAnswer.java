@@ -3,6 +3,7 @@ package io.keplerfs.gateway.http.routes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.ListOptions;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.OptionsParser;
 import io.keplerfs.gateway.http.call.QueryParameters;
@@ -10,7 +11,6 @@ import io.keplerfs.gateway.web.ConnectionBudget;
 import io.keplerfs.gateway.web.HttpConnection;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
-import io.keplerfs.json.Codec;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.HttpResponseStatus;

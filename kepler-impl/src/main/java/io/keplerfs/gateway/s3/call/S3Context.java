@@ -10,7 +10,7 @@ import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.Users;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.wire.WebhookOptions;
+import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.gateway.s3.encryption.EncryptionKeys;
 import io.keplerfs.gateway.s3.encryption.KeyFile;
 import io.keplerfs.gateway.s3.protocol.S3Error;

@@ -2,7 +2,7 @@ package io.keplerfs.gateway.s3.checksum;
 
 import com.google.common.base.CharMatcher;
 import io.keplerfs.FileInfo;
-import io.keplerfs.base.wire.S3Names;
+import io.keplerfs.base.s3.S3Names;
 import java.util.Collection;
 import java.util.HexFormat;
 

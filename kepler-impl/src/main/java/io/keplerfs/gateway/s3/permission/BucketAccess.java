@@ -6,11 +6,11 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Notes;
 import io.keplerfs.access.Users;
-import io.keplerfs.base.wire.S3Names;
 import io.keplerfs.gateway.s3.policy.Policy;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 
 /**
@@ -19,8 +19,8 @@ import java.util.Optional;
  * @param owner id of a user. A bucket that was made through the native API belongs to root
  */
 public record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, PublicAccessBlock block, Policy policy) {
-    static final String OWNER = S3Names.OWNER_NOTE;
-    public static final String ACL = "s3.acl";
+    static final String OWNER = S3Notes.OWNER;
+    public static final String ACL = S3Notes.ACL;
 
     /** An entry lives as long as the node keeps this very record of the bucket, and has memory to spare. */
     private static final Cache<BucketSettings, BucketAccess> PARSED =

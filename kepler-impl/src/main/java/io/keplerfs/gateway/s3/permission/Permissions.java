@@ -5,7 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
-import io.keplerfs.base.wire.ReservedNotes;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.gateway.s3.policy.AccessRequest;
 import io.keplerfs.gateway.s3.policy.Policy;
 import io.keplerfs.gateway.s3.policy.Policy.Verdict;

@@ -7,25 +7,24 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
 /** The settings of a bucket that clients put, get and delete as documents. Each is one note of its {@link BucketSettings}. */
 public enum BucketDocument {
-    POLICY("s3.policy", "", S3Error.NO_SUCH_BUCKET_POLICY),
+    POLICY(S3Notes.POLICY, "", S3Error.NO_SUCH_BUCKET_POLICY),
     PUBLIC_ACCESS_BLOCK(
-            "s3.publicAccessBlock",
-            "PublicAccessBlockConfiguration",
-            S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION),
-    OWNERSHIP("s3.ownership", "OwnershipControls", S3Error.OWNERSHIP_CONTROLS_NOT_FOUND),
+            S3Notes.BLOCK, "PublicAccessBlockConfiguration", S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION),
+    OWNERSHIP(S3Notes.OWNERSHIP, "OwnershipControls", S3Error.OWNERSHIP_CONTROLS_NOT_FOUND),
     CORS("s3.cors", "CORSConfiguration", S3Error.NO_SUCH_CORS_CONFIGURATION),
     WEBSITE("s3.website", "WebsiteConfiguration", S3Error.NO_SUCH_WEBSITE_CONFIGURATION),
     TAGGING("s3.tagging", "Tagging", S3Error.NO_SUCH_TAG_SET),
-    LIFECYCLE("s3.lifecycle", "LifecycleConfiguration", S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION),
+    LIFECYCLE(S3Notes.LIFECYCLE, "LifecycleConfiguration", S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION),
     OBJECT_LOCK("s3.lock", "ObjectLockConfiguration", S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
     ENCRYPTION(
-            "s3.encryption",
+            S3Notes.ENCRYPTION,
             "ServerSideEncryptionConfiguration",
             S3Error.SERVER_SIDE_ENCRYPTION_CONFIGURATION_NOT_FOUND);
 

@@ -1,7 +1,7 @@
 package io.keplerfs.gateway.s3.protocol;
 
 import io.keplerfs.Notes;
-import io.keplerfs.base.wire.S3Names;
+import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 
 /**
@@ -9,8 +9,8 @@ import java.util.Optional;
  * API has none of them. See docs/internals/formats.md.
  */
 public enum ObjectNote {
-    OWNER(S3Names.OWNER_NOTE),
-    ACL("s3.acl"),
+    OWNER(S3Notes.OWNER),
+    ACL(S3Notes.ACL),
     /** A JSON object. */
     TAGS("s3.tags"),
     /** Present and empty once a client has set the legal hold, on or off. Until then S3 shows none. */
@@ -28,7 +28,7 @@ public enum ObjectNote {
     /** As {@link io.keplerfs.gateway.s3.checksum.Checksum#toString}. {@link io.keplerfs.gateway.s3.encryption.Encryption#conceal} has changed the value. */
     CHECKSUM("s3.checksum"),
     /** The wrapped data key. */
-    ENCRYPTION("s3.encryption"),
+    ENCRYPTION(S3Notes.ENCRYPTION),
     /** Present and empty if the bytes came in parts. Each of them then has a {@link io.keplerfs.gateway.s3.encryption.PartTag}. */
     MULTIPART("s3.multipart"),
 

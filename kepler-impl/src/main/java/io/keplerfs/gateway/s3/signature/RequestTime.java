@@ -1,7 +1,7 @@
 package io.keplerfs.gateway.s3.signature;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.keplerfs.base.wire.SigningKey;
+import io.keplerfs.base.s3.SigningKey;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;

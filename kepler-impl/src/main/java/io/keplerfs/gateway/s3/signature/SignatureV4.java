@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.keplerfs.access.StoredKey;
-import io.keplerfs.base.wire.SigningKey;
+import io.keplerfs.base.s3.SigningKey;
 import io.keplerfs.gateway.s3.protocol.QueryHeaders;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;

@@ -2,7 +2,7 @@ package io.keplerfs.gateway.s3.signature;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import io.keplerfs.base.wire.SigningKey;
+import io.keplerfs.base.s3.SigningKey;
 import java.util.Optional;
 import java.util.function.Predicate;
 

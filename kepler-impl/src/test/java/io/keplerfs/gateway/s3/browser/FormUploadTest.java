@@ -10,7 +10,7 @@ import com.google.common.hash.Hashing;
 import io.keplerfs.KeplerException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.base.wire.SigningKey;
+import io.keplerfs.base.s3.SigningKey;
 import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.gateway.s3.S3Cluster;

@@ -10,7 +10,7 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.User;
-import io.keplerfs.base.wire.SigningKey;
+import io.keplerfs.base.s3.SigningKey;
 import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.gateway.s3.S3Cluster;
 import io.keplerfs.gateway.s3.protocol.S3Error;

@@ -1,4 +1,4 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.base.notes;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;

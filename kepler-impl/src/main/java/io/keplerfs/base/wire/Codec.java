@@ -1,11 +1,10 @@
-package io.keplerfs.json;
+package io.keplerfs.base.wire;
 
 import com.google.common.collect.Maps;
 import com.google.common.io.CharStreams;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.stream.JsonWriter;
-import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -14,37 +13,42 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Writes and reads the JSON of one type. Writing builds no tree, because a page has a thousand files. Immutable. */
 public final class Codec<T> {
-    static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
-    static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
-    static final Codec<Integer> INT =
+    public static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
+    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
+    public static final Codec<Integer> INT =
             new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsInt);
-    static final Codec<Long> LONG = new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsLong);
-    static final Codec<Double> DOUBLE =
+    public static final Codec<Long> LONG =
+            new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsLong);
+    public static final Codec<Double> DOUBLE =
             new Codec<>((out, number) -> out.jsonValue(number.toString()), JsonElement::getAsDouble);
-    static final Codec<Map<String, String>> PAIRS = new Codec<>(Codec::writePairs, Codec::readPairs);
-    static final Codec<Instant> TIME = TEXT.map(JsonTime::format, Instant::parse);
-    static final Codec<NodeId> NODE_ID = TEXT.map(NodeId::toString, NodeId::parse);
-    static final Codec<VersionId> VERSION_ID = TEXT.map(VersionId::toString, VersionId::parse);
+    public static final Codec<Map<String, String>> PAIRS = new Codec<>(Codec::writePairs, Codec::readPairs);
+    public static final Codec<Map<String, String>> SORTED_PAIRS = PAIRS.map(TreeMap::new, pairs -> pairs);
+    public static final Codec<Instant> TIME = TEXT.map(JsonTime::format, Instant::parse);
+    public static final Codec<NodeId> NODE_ID = TEXT.map(NodeId::toString, NodeId::parse);
+    public static final Codec<VersionId> VERSION_ID = TEXT.map(VersionId::toString, VersionId::parse);
 
     private final Writer<T> writer;
     private final Function<JsonElement, T> reader;
 
-    private interface Writer<T> {
+    /** Writes one value. */
+    public interface Writer<T> {
         void write(JsonWriter out, T value) throws IOException;
     }
 
-    private Codec(Writer<T> writer, Function<JsonElement, T> reader) {
+    public Codec(Writer<T> writer, Function<JsonElement, T> reader) {
         this.writer = writer;
         this.reader = reader;
     }
 
     /** An object. Its shape names each field once, and builds the value from what {@link Fields} returns. */
-    static <T> Codec<T> object(Function<Fields<T>, T> shape) {
+    public static <T> Codec<T> object(Function<Fields<T>, T> shape) {
         return new Codec<>(
                 (out, value) -> {
                     T unusedCopy = shape.apply(new Fields.Writing<>(out.beginObject(), value));
@@ -61,18 +65,18 @@ public final class Codec<T> {
     }
 
     /** A constant as a word such as {@code anti-entropy}. */
-    static <E extends Enum<E>> Codec<E> word(Class<E> type) {
+    public static <E extends Enum<E>> Codec<E> word(Class<E> type) {
         return TEXT.map(
                 constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-'),
                 word -> Enum.valueOf(type, word.toUpperCase(Locale.ROOT).replace('-', '_')));
     }
 
     /** Another type that has the JSON of this one. */
-    <U> Codec<U> map(Function<U, T> toThis, Function<T, U> fromThis) {
+    public <U> Codec<U> map(Function<U, T> toThis, Function<T, U> fromThis) {
         return new Codec<>((out, value) -> writer.write(out, toThis.apply(value)), reader.andThen(fromThis));
     }
 
-    Codec<List<T>> list() {
+    public Codec<List<T>> list() {
         return new Codec<>(
                 (out, values) -> {
                     out.beginArray();
@@ -91,11 +95,33 @@ public final class Codec<T> {
         return object(json -> json.field(name, Function.identity(), list()));
     }
 
+    /** As {@link #listIn(String)}, behind the number of a {@linkplain Fields#format format}. */
+    public Codec<List<T>> listIn(int format, String name) {
+        return object(json -> {
+            json.format(format);
+            return json.field(name, Function.identity(), list());
+        });
+    }
+
     /** Returns the JSON as one line, with its line feed. */
     public String write(T value) {
         StringBuilder text = new StringBuilder(512);
         write(new JsonWriter(CharStreams.asWriter(text)), null, value);
         return text.append('\n').toString();
+    }
+
+    /** As {@link #write(Object)}, without the line feed. */
+    public String text(T value) {
+        return write(value).stripTrailing();
+    }
+
+    /** Reads stored text. Empty if it is anything but the JSON of this type. */
+    public Optional<T> parse(String text) {
+        try {
+            return Optional.of(read(StrictJson.parseAnswer(text)));
+        } catch (RuntimeException malformed) { // Gson has a type for each way in which a tree can differ
+            return Optional.empty();
+        }
     }
 
     /** Returns the JSON of an object, for a caller that adds fields. */

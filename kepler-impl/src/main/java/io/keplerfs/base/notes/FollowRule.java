@@ -1,19 +1,16 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.base.notes;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.admin.FollowerStatus.Kind;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.base.wire.Codec;
+import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.values.Target;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +39,18 @@ public record FollowRule(
     private static final int FORMAT = 1;
     private static final String DELETES = "deletes";
     private static final String HISTORY = "history";
+
+    private static final Codec<FollowRule> RULE = Codec.object(json -> new FollowRule(
+            json.field("target", FollowRule::target, Codec.TEXT),
+            json.field("kind", FollowRule::kind, Codec.word(Kind.class)),
+            json.field("start", FollowRule::startMillis, Codec.LONG),
+            Optional.of(json.field("from", rule -> rule.from.orElse(""), Codec.TEXT))
+                    .filter(cursor -> !cursor.isEmpty()),
+            json.field("paused", FollowRule::paused, Codec.BOOLEAN),
+            json.field("resumes", FollowRule::resumes, Codec.INT),
+            json.field("options", FollowRule::options, Codec.SORTED_PAIRS)));
+
+    private static final Codec<List<FollowRule>> NOTE = RULE.listIn(FORMAT, "rules");
 
     public FollowRule {
         Target.checkName(target);
@@ -153,56 +162,18 @@ public record FollowRule(
         if (text.isEmpty()) {
             return List.of();
         }
-        JsonObject note = StrictJson.parse(text.get()).getAsJsonObject();
-        if (note.get("format").getAsInt() != FORMAT) {
-            throw new IllegalArgumentException("this release reads only format " + FORMAT);
-        }
-        List<FollowRule> rules = JsonTrees.elements(note.getAsJsonArray("rules")).stream()
-                .map(FollowRule::fromJson)
-                .toList();
+        List<FollowRule> rules = NOTE.read(StrictJson.parse(text.get()));
         if (rules.stream().map(FollowRule::target).distinct().count() < rules.size()) {
             throw new IllegalArgumentException("a target occurs twice");
         }
         return rules;
     }
 
-    private static FollowRule fromJson(JsonElement element) {
-        JsonObject json = element.getAsJsonObject();
-        Map<String, String> options = new TreeMap<>();
-        JsonTrees.members(json.getAsJsonObject("options"))
-                .forEach((name, value) -> options.put(name, value.getAsString()));
-        return new FollowRule(
-                json.get("target").getAsString(),
-                Kind.valueOf(json.get("kind").getAsString().toUpperCase(Locale.ROOT)),
-                json.get("start").getAsLong(),
-                Optional.of(json.get("from").getAsString()).filter(cursor -> !cursor.isEmpty()),
-                json.get("paused").getAsBoolean(),
-                json.get("resumes").getAsInt(),
-                options);
-    }
-
     private static BucketSettings write(BucketSettings settings, Stream<FollowRule> rules) {
-        JsonArray array = new JsonArray();
-        rules.sorted(Comparator.comparing(FollowRule::target)).forEach(rule -> array.add(rule.toJson()));
-        JsonObject note = new JsonObject();
-        note.addProperty("format", FORMAT);
-        note.add("rules", array);
-        return array.size() == 0
+        List<FollowRule> sorted =
+                rules.sorted(Comparator.comparing(FollowRule::target)).toList();
+        return sorted.isEmpty()
                 ? settings.withoutNote(ReservedNotes.FOLLOWERS)
-                : settings.withNote(ReservedNotes.FOLLOWERS, note.toString());
-    }
-
-    private JsonObject toJson() {
-        JsonObject pairs = new JsonObject();
-        new TreeMap<>(options).forEach(pairs::addProperty);
-        JsonObject json = new JsonObject();
-        json.addProperty("target", target);
-        json.addProperty("kind", kind.word());
-        json.addProperty("start", startMillis);
-        json.addProperty("from", from.orElse(""));
-        json.addProperty("paused", paused);
-        json.addProperty("resumes", resumes);
-        json.add("options", pairs);
-        return json;
+                : settings.withNote(ReservedNotes.FOLLOWERS, NOTE.text(sorted));
     }
 }

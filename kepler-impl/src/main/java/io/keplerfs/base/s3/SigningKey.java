@@ -1,4 +1,4 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.base.s3;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;

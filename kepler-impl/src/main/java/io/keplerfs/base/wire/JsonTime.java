@@ -1,4 +1,4 @@
-package io.keplerfs.json;
+package io.keplerfs.base.wire;
 
 import java.time.Instant;
 import java.time.LocalDateTime;

@@ -1,4 +1,4 @@
-package io.keplerfs.json;
+package io.keplerfs.base.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

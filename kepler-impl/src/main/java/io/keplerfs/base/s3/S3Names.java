@@ -1,12 +1,11 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.base.s3;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.base.wire.PercentEncoding;
 import java.util.regex.Pattern;
 
 /** How S3 names a file. The endpoint and the events of webhooks must agree on it. */
 public final class S3Names {
-    /** The note of a bucket or an object with the id of its owner. */
-    public static final String OWNER_NOTE = "s3.owner";
 
     /**
      * Ends the ETag of a file whose MD5 nobody has computed. Clients would take its bare version for an MD5, and report damage. They

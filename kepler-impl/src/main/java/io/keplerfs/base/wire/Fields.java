@@ -1,4 +1,4 @@
-package io.keplerfs.json;
+package io.keplerfs.base.wire;
 
 import com.google.gson.JsonObject;
 import com.google.gson.stream.JsonWriter;
@@ -10,7 +10,7 @@ import java.util.function.Function;
  * the value. The same calls serve both directions. To read, a method returns the field of the JSON. To write, it writes what the
  * getter gives, and returns that. So fields are written in the order of the calls.
  */
-interface Fields<T> {
+public interface Fields<T> {
     /** A field that the reader needs. */
     <V> V field(String name, Function<T, V> getter, Codec<V> codec);
 
@@ -29,6 +29,13 @@ interface Fields<T> {
     default <V> V fieldUnless(V usual, String name, Function<T, V> getter, Codec<V> codec) {
         return optional(name, value -> Optional.of(getter.apply(value)).filter(part -> !part.equals(usual)), codec)
                 .orElse(usual);
+    }
+
+    /** The field {@code format} of stored data. The reader refuses another number. */
+    default void format(int number) {
+        if (field("format", value -> number, Codec.INT) != number) {
+            throw new IllegalArgumentException("this release reads only format " + number);
+        }
     }
 
     record Writing<T>(JsonWriter out, T value) implements Fields<T> {

@@ -1,8 +1,9 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.base.notes;
 
 import com.google.common.base.Splitter;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.EventFilter;
+import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.values.S3Options;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,0 +1,21 @@
+package io.keplerfs.text;
+
+/** Names the notes of the S3 endpoint that copies, restores and events have to mind too. */
+public final class S3Notes {
+    /** The id of the owner of a bucket or an object. */
+    public static final String OWNER = "s3.owner";
+
+    public static final String ACL = "s3.acl";
+    public static final String POLICY = "s3.policy";
+    public static final String OWNERSHIP = "s3.ownership";
+    public static final String BLOCK = "s3.publicAccessBlock";
+    public static final String ENCRYPTION = "s3.encryption";
+
+    /** A restore writes these rules last. They would expire an older version that is the current one for a moment. */
+    public static final String LIFECYCLE = "s3.lifecycle";
+
+    /** A cluster writes this note by itself in each round of the lifecycle rules, so no copy of a bucket keeps it. */
+    public static final String LIFECYCLE_ROUND = "s3.lifecycle-round";
+
+    private S3Notes() {}
+}
