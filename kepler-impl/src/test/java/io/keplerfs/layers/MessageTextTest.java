@@ -20,14 +20,22 @@ class MessageTextTest {
                     + "|matcher\\([^;]*getMessage");
 
     private static final Map<String, String> ALLOWED = Map.of(
-            "GatewayClient.java", "older servers send no type for an unknown parameter",
-            "GatewayTrust.java", "the JDK has no type for a server without TLS",
-            "WatchedDisk.java", "the JDK has no type for a full or broken disk",
-            "XmlParser.java", "the JDK has no type for its limits",
-            "ErrorReport.java", "shortens the text of a server for display",
-            "RebuildCommand.java", "does not print the name of a file twice",
-"NodeSettings.java", "spells the names of settings as variables",
-            "PropertyNames.java", "spells the names of settings as properties");
+            "GatewayClient.java",
+            "older servers send no type for an unknown parameter",
+            "GatewayTrust.java",
+            "the JDK has no type for a server without TLS",
+            "WatchedDisk.java",
+            "the JDK has no type for a full or broken disk",
+            "XmlParser.java",
+            "the JDK has no type for its limits",
+            "ErrorReport.java",
+            "shortens the text of a server for display",
+            "RebuildCommand.java",
+            "does not print the name of a file twice",
+            "NodeSettings.java",
+            "spells the names of settings as variables",
+            "PropertyNames.java",
+            "spells the names of settings as properties");
 
     @Test
     void noCodeSearchesTheTextOfAMessage() throws IOException {

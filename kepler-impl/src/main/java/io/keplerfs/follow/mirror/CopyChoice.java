@@ -84,15 +84,27 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
     }
 
     private FileWalk.Job job(String key, Site.Listed listed) {
-        return () -> {
-            Optional<Site.Entry> copy = site.stat(listed.key(), listed.version());
-            if (copy.isEmpty()) {
-                return proof.expects(key)
-                        ? Optional.empty()
-                        : found(key, MirrorCopy.Outcome.MISSING, "the target has listed it, and then did not have it");
+        return new FileWalk.Job() {
+            /** The file is reported, so it is not missed later. */
+            @Override
+            public void failed() throws IOException {
+                proof.see(key);
             }
-            proof.see(key);
-            return Optional.of(files.run(key, copy.get(), listed.arrivedAt()));
+
+            @Override
+            public Optional<MirrorCopy.Finding> run() throws IOException {
+                Optional<Site.Entry> copy = site.stat(listed.key(), listed.version());
+                if (copy.isEmpty()) {
+                    return proof.expects(key)
+                            ? Optional.empty()
+                            : found(
+                                    key,
+                                    MirrorCopy.Outcome.MISSING,
+                                    "the target has listed it, and then did not have it");
+                }
+                proof.see(key);
+                return Optional.of(files.run(key, copy.get(), listed.arrivedAt()));
+            }
         };
     }
 

@@ -41,6 +41,9 @@ final class FileWalk extends BulkRun {
     interface Job {
         /** Empty if there is nothing to tell. */
         Optional<MirrorCopy.Finding> run() throws IOException;
+
+        /** Runs if the last attempt has failed. */
+        default void failed() throws IOException {}
     }
 
     /** Finds the files of a call, and submits them. */
@@ -79,16 +82,23 @@ final class FileWalk extends BulkRun {
     }
 
     void submit(String key, Job job) {
-        start(() -> perform(key, job));
+        start(() -> {
+            try {
+                perform(key, job);
+            } catch (IOException ofTheCall) {
+                stop(ofTheCall);
+            }
+        });
     }
 
-    private void perform(String key, Job job) {
+    private void perform(String key, Job job) throws IOException {
         try {
             insist(job::run).ifPresent(this::record);
             noteSuccess();
         } catch (IOException failure) {
             record(new MirrorCopy.Finding(
                     key, MirrorCopy.Outcome.FAILED, 0, Objects.toString(failure.getMessage(), failure.toString())));
+            job.failed();
             if (!isOfOneFile(failure)) {
                 noteRefusal(new IOException(
                         "stopped after " + MOST_REFUSALS_IN_A_ROW

@@ -31,11 +31,17 @@ class DescriptionHeaderTest {
                         .contains(json));
     }
 
-@Test void metadataAreSortedAndAPartIsAnArray() {
-String sample = """
+    @Test
+    void metadataAreSortedAndAPartIsAnArray() {
+        String sample = """
                 {"type":"a/b","metadata":{"a":"<ä>","b":"","c":""},"notes":{"tag":"","pairs":{}},"parts":[[2,5000000000,"t"]]}""";
-Site.Description file = new Site.Description("a/b", Map.of("c", "", "b", "", "a", "<ä>"), Notes.NONE, List.of(new Site.Part(2, 5_000_000_000L, "t")));
+        Site.Description file = new Site.Description(
+                "a/b",
+                Map.of("c", "", "b", "", "a", "<ä>"),
+                Notes.NONE,
+                List.of(new Site.Part(2, 5_000_000_000L, "t")));
 
-assertThat(DescriptionHeader.JSON.parse(sample)).contains(file);
-assertThat(DescriptionHeader.JSON.text(file)).isEqualTo(sample);
-}}
+        assertThat(DescriptionHeader.JSON.parse(sample)).contains(file);
+        assertThat(DescriptionHeader.JSON.text(file)).isEqualTo(sample);
+    }
+}
