@@ -2,6 +2,7 @@ package io.keplerfs.folder;
 
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.folder.FolderRisk.Kind;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -12,11 +13,6 @@ final class FolderGuards {
     private final FolderOptions options;
     private final FolderRun.Plan plan;
     private final AtomicLong deletes = new AtomicLong();
-
-    /** Finds something out, and may have to read a whole folder for it. */
-    interface Probe<T> {
-        T get() throws IOException;
-    }
 
     FolderGuards(String what, FolderOptions options, FolderRun.Plan plan) {
         this.what = what;
@@ -48,15 +44,15 @@ final class FolderGuards {
         }
     }
 
-    void confirmIfEmpty(Probe<Boolean> sourceIsEmpty) throws IOException {
-        if (asks() && options.deletes() && sourceIsEmpty.get()) {
+    void confirmIfEmpty(Retry.Call<Boolean> sourceIsEmpty) throws IOException {
+        if (asks() && options.deletes() && sourceIsEmpty.run()) {
             confirm(new FolderRisk(Kind.EMPTY_SOURCE, countDeletes()));
         }
     }
 
-    void confirmOverwrites(Probe<Long> files) throws IOException {
+    void confirmOverwrites(Retry.Call<Long> files) throws IOException {
         if (asks() && !options.putOptions().onlyIfAbsent()) {
-            confirm(new FolderRisk(Kind.OVERWRITE, files.get()));
+            confirm(new FolderRisk(Kind.OVERWRITE, files.run()));
         }
     }
 

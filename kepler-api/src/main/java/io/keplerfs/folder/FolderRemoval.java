@@ -10,6 +10,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.folder.FileResult.Action;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,14 +53,14 @@ final class FolderRemoval {
     }
 
     /** Counts against the limit once, however many attempts it takes. */
-    private FolderRun.Task limited(String name, long sizeBytes, FolderGuards.Probe<Boolean> delete) {
+    private FolderRun.Task limited(String name, long sizeBytes, Retry.Call<Boolean> delete) {
         boolean[] claimed = new boolean[1];
         return sent -> {
             if (!claimed[0]) {
                 run.guards().claimDelete();
                 claimed[0] = true;
             }
-            return result(name, sizeBytes, delete.get());
+            return result(name, sizeBytes, delete.run());
         };
     }
 

@@ -4,9 +4,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.access.StoredKey;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.PercentEncoding;
-import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
-import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.util.Objects;
@@ -25,36 +23,12 @@ final class ApiUrls {
 
     private ApiUrls() {}
 
-    static HttpUrl cluster() {
-        return path("v1/cluster");
-    }
-
-    static HttpUrl view() {
-        return path("v1/cluster/view");
-    }
-
     static HttpUrl member(NodeId node, String operation) {
         return path("v1/cluster/members/" + node + "/" + operation);
     }
 
-    static HttpUrl shrink() {
-        return path("v1/cluster/shrink");
-    }
-
-    static HttpUrl forceView() {
-        return path("v1/cluster/force-view");
-    }
-
-    static HttpUrl upgrade() {
-        return path("v1/cluster/upgrade");
-    }
-
     static HttpUrl upgrade(String operation) {
         return path("v1/cluster/upgrade/" + operation);
-    }
-
-    static HttpUrl mirrors() {
-        return path("v1/mirrors");
     }
 
     /** @param operation empty, or a slash and a word */
@@ -83,16 +57,12 @@ final class ApiUrls {
         return secrets().newBuilder().addPathSegment(fingerprint).build();
     }
 
-    static HttpUrl backup() {
-        return path("v1/backup");
-    }
-
-    static HttpUrl links() {
-        return path("v1/links");
-    }
-
     static HttpUrl buckets() {
         return path("v1/buckets");
+    }
+
+    static HttpUrl ofBucket(String route, String bucket) {
+        return path(route + checkedBucket(bucket));
     }
 
     static HttpUrl bucket(String bucket) {
@@ -103,10 +73,6 @@ final class ApiUrls {
         return path("v1/buckets/" + checkedBucket(bucket) + "/settings");
     }
 
-    static HttpUrl usage() {
-        return path("v1/usage");
-    }
-
     static HttpUrl usage(String bucket) {
         return path("v1/buckets/" + checkedBucket(bucket) + "/usage");
     }
@@ -115,68 +81,24 @@ final class ApiUrls {
         return path("v1/buckets/" + checkedBucket(bucket) + "/quota");
     }
 
-    static HttpUrl versions(String bucket) {
-        return path("v1/versions/" + checkedBucket(bucket));
-    }
-
     static HttpUrl notes(String bucket, String key) {
-        return withKey("v1/notes/" + checkedBucket(bucket) + "/", key);
-    }
-
-    static HttpUrl files(String bucket) {
-        return path("v1/files/" + checkedBucket(bucket));
+        return ofKey("v1/notes/", bucket, key);
     }
 
     static HttpUrl file(String bucket, String key) {
-        return withKey("v1/files/" + checkedBucket(bucket) + "/", key);
-    }
-
-    static HttpUrl copies() {
-        return path("v1/copies");
-    }
-
-    static HttpUrl uploads(String bucket) {
-        return path("v1/uploads/" + checkedBucket(bucket));
+        return ofKey("v1/files/", bucket, key);
     }
 
     static HttpUrl upload(String bucket, String key) {
-        return withKey("v1/uploads/" + checkedBucket(bucket) + "/", key);
+        return ofKey("v1/uploads/", bucket, key);
     }
 
     static HttpUrl owners(String bucket, String key) {
-        return withKey("v1/owners/" + checkedBucket(bucket) + "/", key);
-    }
-
-    static HttpUrl fileChunks(String bucket, String key) {
-        return withKey("v1/file-chunks/" + checkedBucket(bucket) + "/", key);
-    }
-
-    static HttpUrl repair() {
-        return path("v1/repair");
-    }
-
-    static HttpUrl repair(RepairJob job, String command) {
-        return path("v1/repair/" + job.word() + "/" + command);
-    }
-
-    static HttpUrl throttle() {
-        return path("v1/repair/throttle");
-    }
-
-    static HttpUrl chunk(ChunkId id) {
-        return path("v1/chunks/" + id);
-    }
-
-    static HttpUrl changes(String bucket) {
-        return path("v1/changes/" + checkedBucket(bucket));
-    }
-
-    static HttpUrl conflicts(String bucket) {
-        return path("v1/conflicts/" + checkedBucket(bucket));
+        return ofKey("v1/owners/", bucket, key);
     }
 
     static HttpUrl conflict(String bucket, String key, VersionId loser) {
-        return withVersion(withKey("v1/conflicts/" + checkedBucket(bucket) + "/", key), loser);
+        return withVersion(ofKey("v1/conflicts/", bucket, key), loser);
     }
 
     static HttpUrl withVersion(HttpUrl file, VersionId version) {
@@ -185,12 +107,13 @@ final class ApiUrls {
                 .build();
     }
 
-    private static HttpUrl withKey(String directory, String key) {
+    static HttpUrl ofKey(String route, String bucket, String key) {
+        String directory = route + checkedBucket(bucket) + "/";
         check(key);
         return Objects.requireNonNull(ANY_GATEWAY.resolve(directory + PercentEncoding.ofKey(key)));
     }
 
-    private static HttpUrl path(String encoded) {
+    static HttpUrl path(String encoded) {
         return ANY_GATEWAY.newBuilder().addEncodedPathSegments(encoded).build();
     }
 

@@ -109,7 +109,7 @@ final class FileHeaders {
         return value;
     }
 
-    private static ProtocolException malformed(Response response, String why) {
+    static ProtocolException malformed(Response response, String why) {
         return new ProtocolException("the response to " + response.request().method() + " "
                 + response.request().url() + " is not what docs/reference/http.md says: " + why);
     }

@@ -167,6 +167,11 @@ final class GatewayClient implements AutoCloseable {
         return run(new CompletableFuture<>(), completion == callbacks ? workers : callers, call);
     }
 
+    /** Async twin of {@link #send}. A request that cannot be built fails the future. */
+    <T> CompletableFuture<T> fetch(Callable<GatewayRequest> request, ResponseReader<T> reader) {
+        return async(() -> send(request.call(), reader));
+    }
+
     /**
      * Reads one page of a listing that gateways of earlier releases send only whole.
      *
@@ -174,7 +179,7 @@ final class GatewayClient implements AutoCloseable {
      */
     <T> CompletableFuture<T> page(
             Callable<GatewayRequest> request, ResponseReader<T> reader, Supplier<CompletableFuture<T>> fromWhole) {
-        return async(() -> send(request.call(), reader))
+        return fetch(request, reader)
                 .exceptionallyCompose(
                         failure -> CompletionFailures.unwrap(failure) instanceof InvalidRequestException refused
                                         && String.valueOf(refused.getMessage()).contains("unknown query parameter")

@@ -43,7 +43,7 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<List<AccessKey>> listAsync() {
-        return client.async(() -> client.send(requests.accessKeys(), as(AccessJson.KEYS)));
+        return client.fetch(() -> requests.read("list access keys", ApiUrls.accessKeys()), as(AccessJson.KEYS));
     }
 
     @Override
@@ -56,18 +56,24 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<AccessKey> getAsync(String id) {
-        return client.async(() -> client.send(requests.accessKey(id), as(AccessJson.KEY)));
+        return client.fetch(() -> requests.read("read access key " + id, ApiUrls.accessKey(id)), as(AccessJson.KEY));
     }
 
     @Override
     public CompletableFuture<AccessKey> changeAsync(String id, AccessKeyOptions changes) {
-        return client.write(() -> requests.changeAccessKey(id, AccessJson.of(changes)), as(AccessJson.KEY));
+        return client.write(
+                () -> requests.writeOnce(
+                        "change access key " + id,
+                        requests.call("PATCH", ApiUrls.accessKey(id), AccessJson.of(changes))),
+                as(AccessJson.KEY));
     }
 
     @Override
     @SuppressWarnings("NullAway") // a Void is always null
     public CompletableFuture<Void> removeAsync(String id) {
-        return client.write(() -> requests.removeAccessKey(id), response -> null);
+        return client.write(
+                () -> requests.writeOnce("remove access key " + id, requests.call("DELETE", ApiUrls.accessKey(id))),
+                response -> null);
     }
 
     /** The link begins with the address that this client has used, which a node behind a proxy does not know. */
@@ -79,11 +85,11 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
         body.addProperty("key", key);
         version.ifPresent(id -> body.addProperty("version", id.toString()));
         body.addProperty("expiresInSeconds", lifetime.toSeconds());
-        return client.async(() -> client.send(
-                requests.link(body),
+        return client.fetch(
+                () -> requests.link(body),
                 response -> ResponseJson.parsed(
                         response,
                         json -> URI.create(
-                                Attempt.of(response.request()).gateway() + AccessJson.required(json, "path")))));
+                                Attempt.of(response.request()).gateway() + AccessJson.required(json, "path"))));
     }
 }

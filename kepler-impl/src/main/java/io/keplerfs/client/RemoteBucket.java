@@ -121,7 +121,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
             json.addProperty("contentType", options.contentType());
             return json;
         });
-        return requests.post(what, ApiUrls::copies, body, options);
+        return requests.post(what, () -> ApiUrls.path("v1/copies"), body, options);
     }
 
     private static JsonObject json(Piece piece) {
@@ -200,12 +200,12 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ListPage> listPageAsync(ListOptions options) {
-        return client.async(() -> client.send(requests.list(name, options), as(UNFILTERED.files())));
+        return client.fetch(() -> requests.list(name, options), as(UNFILTERED.files()));
     }
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return client.async(() -> client.send(requests.changes(name, cursor), as(FileJson.CHANGES)));
+        return client.fetch(() -> requests.changes(name, cursor), as(FileJson.CHANGES));
     }
 
     @Override

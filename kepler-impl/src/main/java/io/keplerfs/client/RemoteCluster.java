@@ -133,8 +133,8 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        return client.async(() -> client.send(
-                requests.harmless("describe bucket " + name, () -> ApiUrls.settings(name)), as(FileJson.BUCKET)));
+        return client.fetch(
+                () -> requests.harmless("describe bucket " + name, () -> ApiUrls.settings(name)), as(FileJson.BUCKET));
     }
 
     @Override
@@ -160,7 +160,7 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return client.async(() -> client.send(requests.buckets(), as(FileJson.BUCKETS)));
+        return client.fetch(() -> requests.read("buckets", ApiUrls.buckets()), as(FileJson.BUCKETS));
     }
 
     @Override
@@ -179,22 +179,22 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
-        return client.async(() -> client.send(requests.status(), as(ClusterJson.STATUS)));
+        return client.fetch(() -> requests.status(), as(ClusterJson.STATUS));
     }
 
     @Override
     public CompletableFuture<List<Member>> manifestOwnersAsync(String bucket, String key) {
-        return client.async(() -> client.send(requests.owners(bucket, key), as(ClusterJson.OWNERS)));
+        return client.fetch(() -> requests.owners(bucket, key), as(ClusterJson.OWNERS));
     }
 
     @Override
     public CompletableFuture<List<ChunkId>> chunksAsync(String bucket, String key, long from, int limit) {
-        return client.async(() -> client.send(requests.chunks(bucket, key, from, limit), as(ClusterJson.CHUNKS)));
+        return client.fetch(() -> requests.chunks(bucket, key, from, limit), as(ClusterJson.CHUNKS));
     }
 
     @Override
     public CompletableFuture<ChunkReport> chunkAsync(ChunkId id) {
-        return client.async(() -> client.send(requests.chunk(id), as(ClusterJson.CHUNK)));
+        return client.fetch(() -> requests.read("chunk " + id, ApiUrls.path("v1/chunks/" + id)), as(ClusterJson.CHUNK));
     }
 
     @Override

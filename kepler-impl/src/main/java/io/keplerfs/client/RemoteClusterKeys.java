@@ -12,7 +12,8 @@ import java.util.Optional;
 record RemoteClusterKeys(RequestFactory requests, GatewayClient client) implements ClusterKeys {
     @Override
     public List<Key> list() throws IOException {
-        return client.sendToOne(requests.secrets(), KEYS::read).all();
+        return client.sendToOne(requests.read("list the cluster secrets", ApiUrls.secrets()), KEYS::read)
+                .all();
     }
 
     @Override
@@ -28,11 +29,14 @@ record RemoteClusterKeys(RequestFactory requests, GatewayClient client) implemen
 
     @Override
     public void use(String fingerprint) throws IOException {
-        client.sendToOne(requests.useSecret(fingerprint), KEYS::read);
+        client.sendToOne(
+                requests.write("use a cluster secret", requests.call("PUT", ApiUrls.secret(fingerprint))), KEYS::read);
     }
 
     @Override
     public void remove(String fingerprint) throws IOException {
-        client.sendToOne(requests.removeSecret(fingerprint), KEYS::read);
+        client.sendToOne(
+                requests.write("remove a cluster secret", requests.call("DELETE", ApiUrls.secret(fingerprint))),
+                KEYS::read);
     }
 }

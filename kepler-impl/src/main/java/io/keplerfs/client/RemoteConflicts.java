@@ -29,7 +29,7 @@ record RemoteConflicts(Bucket bucket, RequestFactory requests, GatewayClient cli
             return CompletableFuture.failedFuture(new InvalidRequestException(
                     "a list of conflicts has neither delimiter nor consistency. Leave them out"));
         }
-        return client.async(() -> client.send(requests.conflicts(bucket.name(), options), as(UNFILTERED.conflicts())));
+        return client.fetch(() -> requests.conflicts(bucket.name(), options), as(UNFILTERED.conflicts()));
     }
 
     @Override

@@ -20,19 +20,27 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
 
     @Override
     public CompletableFuture<List<FollowerStatus>> listAsync() {
-        return client.async(() -> client.send(requests.mirrors(), as(MirrorJson.FOLLOWERS)));
+        return client.fetch(
+                () -> requests.read("list the mirrors", ApiUrls.path("v1/mirrors")), as(MirrorJson.FOLLOWERS));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> addAsync(String bucket, String target, MirrorOptions options) {
         return client.write(
-                () -> requests.addMirror(bucket, target, MirrorJson.OPTIONS.tree(options)), as(MirrorJson.FOLLOWER));
+                () -> requests.write(
+                        "add a mirror of " + bucket,
+                        requests.call("PUT", ApiUrls.mirror(bucket, target, ""), MirrorJson.OPTIONS.tree(options))),
+                as(MirrorJson.FOLLOWER));
     }
 
     @Override
     public CompletableFuture<FollowerStatus> addWebhookAsync(String bucket, String target, List<EventFilter> filters) {
         return client.write(
-                () -> requests.addWebhook(bucket, target, MirrorJson.FILTERS.tree(filters)), as(MirrorJson.FOLLOWER));
+                () -> requests.write(
+                        "add a webhook of " + bucket,
+                        requests.call(
+                                "PUT", ApiUrls.mirror(bucket, target, "/webhook"), MirrorJson.FILTERS.tree(filters))),
+                as(MirrorJson.FOLLOWER));
     }
 
     @Override
@@ -52,11 +60,16 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
 
     @Override
     public CompletableFuture<List<FollowerStatus.FailedKey>> failedKeysAsync(String bucket, String target) {
-        return client.async(() -> client.send(requests.failedKeys(bucket, target), as(MirrorJson.FAILED_KEYS)));
+        return client.fetch(
+                () -> requests.read("list the failed keys of " + bucket, ApiUrls.mirror(bucket, target, "/failed")),
+                as(MirrorJson.FAILED_KEYS));
     }
 
     @Override
     public CompletableFuture<Boolean> removeAsync(String bucket, String target) {
-        return client.write(() -> requests.removeMirror(bucket, target), as(MirrorJson.REMOVED));
+        return client.write(
+                () -> requests.write(
+                        "remove the mirror of " + bucket, requests.call("DELETE", ApiUrls.mirror(bucket, target, ""))),
+                as(MirrorJson.REMOVED));
     }
 }

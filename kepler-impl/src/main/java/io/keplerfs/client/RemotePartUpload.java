@@ -32,14 +32,14 @@ record RemotePartUpload(RemoteBucket bucket, String key, String id, RequestFacto
 
     @Override
     public CompletableFuture<PartUploadInfo> infoAsync() {
-        return client.async(() -> client.send(requests.harmless("read " + this, this::url), as(UNFILTERED.upload())));
+        return client.fetch(() -> requests.harmless("read " + this, this::url), as(UNFILTERED.upload()));
     }
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return client.async(() -> client.send(
-                requests.harmless("list the parts of " + this, () -> with(url(), "details", "")),
-                as(FileJson.PARTS_OF_UPLOAD)));
+        return client.fetch(
+                () -> requests.harmless("list the parts of " + this, () -> with(url(), "details", "")),
+                as(FileJson.PARTS_OF_UPLOAD));
     }
 
     @Override

@@ -52,6 +52,6 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
 
     @Override
     public CompletableFuture<PartUploadPage> listPageAsync(ListOptions options) {
-        return client.async(() -> client.send(requests.uploads(bucket.name(), options), as(UNFILTERED.uploads())));
+        return client.fetch(() -> requests.uploads(bucket.name(), options), as(UNFILTERED.uploads()));
     }
 }

@@ -21,19 +21,19 @@ record RemoteQuotas(RequestFactory requests, GatewayClient client) implements Qu
 
     @Override
     public CompletableFuture<BucketUsage> usageAsync(String bucket) {
-        return client.async(() -> client.send(
-                requests.harmless("usage of bucket " + bucket, () -> ApiUrls.usage(bucket)), as(UsageJson.USAGE)));
+        return client.fetch(
+                () -> requests.harmless("usage of bucket " + bucket, () -> ApiUrls.usage(bucket)), as(UsageJson.USAGE));
     }
 
     @Override
     public CompletableFuture<UsagePage> usagePageAsync(ListOptions options) {
-        return client.async(
-                () -> client.send(requests.flatPage("usage of buckets", ApiUrls.usage(), options), as(UsageJson.PAGE)));
+        return client.fetch(
+                () -> requests.flatPage("usage of buckets", ApiUrls.path("v1/usage"), options), as(UsageJson.PAGE));
     }
 
     @Override
     public CompletableFuture<BucketUsage> countAsync(String bucket) {
-        return client.async(() -> client.send(requests.count(bucket), as(UsageJson.USAGE)));
+        return client.fetch(() -> requests.count(bucket), as(UsageJson.USAGE));
     }
 
     @Override

@@ -21,7 +21,7 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<RepairReport> statusAsync() {
-        return client.async(() -> client.send(requests.repair(), as(ClusterJson.REPAIR)));
+        return client.fetch(() -> requests.read("repair", ApiUrls.path("v1/repair")), as(ClusterJson.REPAIR));
     }
 
     @Override
@@ -40,11 +40,11 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
     }
 
     private CompletableFuture<RepairReport> command(RepairJob job, String command, List<NodeId> nodes) {
-        return client.async(() -> client.send(requests.repairCommand(job, command, nodes), as(ClusterJson.REPAIR)));
+        return client.fetch(() -> requests.repairCommand(job, command, nodes), as(ClusterJson.REPAIR));
     }
 
     @Override
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
-        return client.async(() -> client.send(requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR)));
+        return client.fetch(() -> requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR));
     }
 }

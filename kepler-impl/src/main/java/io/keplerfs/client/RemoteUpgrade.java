@@ -18,21 +18,30 @@ record RemoteUpgrade(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<UpgradeStatus> statusAsync() {
-        return client.async(() -> client.send(requests.upgrade(), as(ClusterJson.UPGRADE)));
+        return client.fetch(
+                () -> requests.read("read the format level", ApiUrls.path("v1/cluster/upgrade")),
+                as(ClusterJson.UPGRADE));
     }
 
     @Override
     public CompletableFuture<UpgradeStatus> holdAsync() {
-        return client.write(requests::holdLevel, as(ClusterJson.UPGRADE));
+        return client.write(
+                () -> requests.changeView("hold the format level", requests.call("POST", ApiUrls.upgrade("hold"))),
+                as(ClusterJson.UPGRADE));
     }
 
     @Override
     public CompletableFuture<UpgradeStatus> resumeAsync() {
-        return client.write(requests::resumeUpgrade, as(ClusterJson.UPGRADE));
+        return client.write(
+                () -> requests.changeView(
+                        "lift the hold of the format level", requests.call("DELETE", ApiUrls.upgrade("hold"))),
+                as(ClusterJson.UPGRADE));
     }
 
     @Override
     public CompletableFuture<UpgradeStatus> finishAsync() {
-        return client.write(requests::finishUpgrade, as(ClusterJson.UPGRADE));
+        return client.write(
+                () -> requests.changeView("raise the format level", requests.call("POST", ApiUrls.upgrade("finish"))),
+                as(ClusterJson.UPGRADE));
     }
 }

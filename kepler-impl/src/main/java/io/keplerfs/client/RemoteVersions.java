@@ -33,23 +33,23 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
 
     @Override
     public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
-        return client.async(() -> client.send(
-                requests.harmless("list versions of " + bucket + "/" + options.prefix(), () -> {
-                    HttpUrl.Builder url = RequestFactory.page(ApiUrls.versions(bucket), options);
+        return client.fetch(
+                () -> requests.harmless("list versions of " + bucket + "/" + options.prefix(), () -> {
+                    HttpUrl.Builder url = RequestFactory.page(ApiUrls.ofBucket("v1/versions/", bucket), options);
                     afterVersion.ifPresent(id -> url.addQueryParameter("afterVersion", id.toString()));
                     return url.build();
                 }),
-                as(UNFILTERED.versions())));
+                as(UNFILTERED.versions()));
     }
 
     @Override
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
-        return client.async(() -> client.send(
-                requests.harmless("find a version of " + bucket + "/" + key, () -> {
+        return client.fetch(
+                () -> requests.harmless("find a version of " + bucket + "/" + key, () -> {
                     HttpUrl notes = ApiUrls.notes(bucket, key);
                     return version.map(id -> ApiUrls.withVersion(notes, id)).orElse(notes);
                 }),
-                RemoteVersions::version));
+                RemoteVersions::version);
     }
 
     @Override

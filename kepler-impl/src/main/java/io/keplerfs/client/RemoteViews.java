@@ -20,12 +20,14 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ViewStatus> statusAsync() {
-        return client.async(() -> client.send(requests.view(), as(ClusterJson.VIEW)));
+        return client.fetch(
+                () -> requests.read("read the view of the cluster", ApiUrls.path("v1/cluster/view")),
+                as(ClusterJson.VIEW));
     }
 
     @Override
     public CompletableFuture<Void> drainAsync(NodeId node) {
-        return change(requests.drain(node));
+        return change(requests.changeView("drain " + node, requests.call("POST", ApiUrls.member(node, "drain"))));
     }
 
     @Override
@@ -35,12 +37,13 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
-        return change(requests.cancelDrain(node));
+        return change(requests.changeView(
+                "cancel the drain of " + node, requests.call("DELETE", ApiUrls.member(node, "drain"))));
     }
 
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
-        return change(requests.evict(node));
+        return change(requests.changeView("evict " + node, requests.call("POST", ApiUrls.member(node, "evict"))));
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.json.UsageJson;
-import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
@@ -69,175 +68,77 @@ final class RequestFactory {
     }
 
     GatewayRequest status() {
-        return read("read the status of the cluster", ApiUrls.cluster());
-    }
-
-    GatewayRequest view() {
-        return read("read the view of the cluster", ApiUrls.view());
-    }
-
-    GatewayRequest drain(NodeId node) {
-        return changeView(
-                "drain " + node, request(ApiUrls.member(node, "drain")).post(RequestBody.EMPTY));
+        return read("read the status of the cluster", ApiUrls.path("v1/cluster"));
     }
 
     GatewayRequest shrink(List<NodeId> kept) {
-        HttpUrl.Builder url = ApiUrls.shrink().newBuilder();
+        HttpUrl.Builder url = ApiUrls.path("v1/cluster/shrink").newBuilder();
         parameter(url, "keep", commaSeparated(kept));
-        return changeView("shrink the cluster", request(url.build()).post(RequestBody.EMPTY));
-    }
-
-    GatewayRequest cancelDrain(NodeId node) {
-        return changeView(
-                "cancel the drain of " + node,
-                request(ApiUrls.member(node, "drain")).delete());
-    }
-
-    GatewayRequest evict(NodeId node) {
-        return changeView(
-                "evict " + node, request(ApiUrls.member(node, "evict")).post(RequestBody.EMPTY));
+        return changeView("shrink the cluster", call("POST", url.build()));
     }
 
     /** Forces a view. Never repeated at a second gateway, because two forced views are two clusters. */
     GatewayRequest forceView(List<NodeId> survivors) {
-        HttpUrl.Builder url = ApiUrls.forceView().newBuilder();
+        HttpUrl.Builder url = ApiUrls.path("v1/cluster/force-view").newBuilder();
         parameter(url, "survivors", commaSeparated(survivors));
         parameter(url, "accept-data-loss", "true");
         Request request = request(url.build()).post(RequestBody.EMPTY).build();
         return GatewayRequest.write("force a view", request, newVersion(), false, VIEW_TIMEOUT);
     }
 
-    GatewayRequest upgrade() {
-        return read("read the format level", ApiUrls.upgrade());
-    }
-
-    GatewayRequest holdLevel() {
-        return changeView(
-                "hold the format level", request(ApiUrls.upgrade("hold")).post(RequestBody.EMPTY));
-    }
-
-    GatewayRequest resumeUpgrade() {
-        return changeView(
-                "lift the hold of the format level",
-                request(ApiUrls.upgrade("hold")).delete());
-    }
-
-    GatewayRequest finishUpgrade() {
-        return changeView(
-                "raise the format level", request(ApiUrls.upgrade("finish")).post(RequestBody.EMPTY));
-    }
-
-    private GatewayRequest changeView(String what, Request.Builder request) {
+    GatewayRequest changeView(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), true, VIEW_TIMEOUT);
-    }
-
-    GatewayRequest mirrors() {
-        return read("list the mirrors", ApiUrls.mirrors());
-    }
-
-    GatewayRequest failedKeys(String bucket, String target) throws InvalidRequestException {
-        return read("list the failed keys of " + bucket, ApiUrls.mirror(bucket, target, "/failed"));
-    }
-
-    GatewayRequest addMirror(String bucket, String target, JsonObject options) throws InvalidRequestException {
-        return write(
-                "add a mirror of " + bucket,
-                request(ApiUrls.mirror(bucket, target, "")).put(body(options)));
-    }
-
-    GatewayRequest addWebhook(String bucket, String target, JsonObject filters) throws InvalidRequestException {
-        return write(
-                "add a webhook of " + bucket,
-                request(ApiUrls.mirror(bucket, target, "/webhook")).put(body(filters)));
     }
 
     GatewayRequest changeMirror(String bucket, String target, String operation) throws InvalidRequestException {
         HttpUrl url = ApiUrls.mirror(bucket, target, "/" + operation);
-        return write(operation + " the mirror of " + bucket, request(url).post(RequestBody.EMPTY));
+        return write(operation + " the mirror of " + bucket, call("POST", url));
     }
 
     GatewayRequest restartMirror(String bucket, String target, Mirrors.Start from) throws InvalidRequestException {
         HttpUrl.Builder url = ApiUrls.mirror(bucket, target, "/restart").newBuilder();
         parameter(url, "from", from.name().toLowerCase(Locale.ROOT));
-        return write("restart the mirror of " + bucket, request(url.build()).post(RequestBody.EMPTY));
-    }
-
-    GatewayRequest removeMirror(String bucket, String target) throws InvalidRequestException {
-        return write(
-                "remove the mirror of " + bucket,
-                request(ApiUrls.mirror(bucket, target, "")).delete());
-    }
-
-    GatewayRequest secrets() {
-        return read("list the cluster secrets", ApiUrls.secrets());
+        return write("restart the mirror of " + bucket, call("POST", url.build()));
     }
 
     GatewayRequest addSecret(String secret) {
         JsonObject json = new JsonObject();
         json.addProperty("secret", secret);
-        return write("add a cluster secret", request(ApiUrls.secrets()).post(body(json)));
-    }
-
-    GatewayRequest useSecret(String fingerprint) {
-        return write(
-                "use a cluster secret", request(ApiUrls.secret(fingerprint)).put(RequestBody.EMPTY));
-    }
-
-    GatewayRequest removeSecret(String fingerprint) {
-        return write(
-                "remove a cluster secret", request(ApiUrls.secret(fingerprint)).delete());
+        return write("add a cluster secret", call("POST", ApiUrls.secrets(), json));
     }
 
     /** Millions of rows take minutes. */
     GatewayRequest backup(Path to) {
-        HttpUrl.Builder url = ApiUrls.backup().newBuilder();
+        HttpUrl.Builder url = ApiUrls.path("v1/backup").newBuilder();
         parameter(url, "to", to.toString());
         Request request = request(url.build()).post(RequestBody.EMPTY).build();
         return GatewayRequest.write("back up to " + to, request, newVersion(), false, LONGEST_TIMEOUT);
     }
 
-    GatewayRequest accessKeys() {
-        return read("list access keys", ApiUrls.accessKeys());
-    }
-
-    GatewayRequest accessKey(String id) throws InvalidRequestException {
-        return read("read access key " + id, ApiUrls.accessKey(id));
-    }
-
     GatewayRequest createAccessKey(JsonObject key) {
-        return writeOnce("create an access key", request(ApiUrls.accessKeys()).post(body(key)));
-    }
-
-    GatewayRequest changeAccessKey(String id, JsonObject changes) throws InvalidRequestException {
-        return writeOnce(
-                "change access key " + id, request(ApiUrls.accessKey(id)).patch(body(changes)));
-    }
-
-    GatewayRequest removeAccessKey(String id) throws InvalidRequestException {
-        return writeOnce(
-                "remove access key " + id, request(ApiUrls.accessKey(id)).delete());
+        return writeOnce("create an access key", call("POST", ApiUrls.accessKeys(), key));
     }
 
     GatewayRequest link(JsonObject file) {
         return GatewayRequest.read(
-                "sign a link", request(ApiUrls.links()).post(body(file)).build(), PutOptions.DEFAULT_TIMEOUT);
+                "sign a link",
+                request(ApiUrls.path("v1/links")).post(body(file)).build(),
+                PutOptions.DEFAULT_TIMEOUT);
     }
 
     static RequestBody body(JsonObject json) {
         return RequestBody.create(PercentEncoding.utf8(json.toString()), MediaType.get("application/json"));
     }
 
-    GatewayRequest repair() {
-        return read("repair", ApiUrls.repair());
-    }
-
     GatewayRequest repairCommand(RepairJob job, String command, List<NodeId> nodes) {
         return repairCommand(
-                command + " " + job.word(), ApiUrls.repair(job, command).newBuilder(), nodes);
+                command + " " + job.word(),
+                ApiUrls.path("v1/repair/" + job.word() + "/" + command).newBuilder(),
+                nodes);
     }
 
     GatewayRequest throttle(long bytesPerSecond, List<NodeId> nodes) {
-        HttpUrl.Builder url = ApiUrls.throttle().newBuilder();
+        HttpUrl.Builder url = ApiUrls.path("v1/repair/throttle").newBuilder();
         parameter(url, "bytesPerSecond", Long.toString(bytesPerSecond));
         return repairCommand("throttle to " + bytesPerSecond + " bytes per second", url, nodes);
     }
@@ -246,28 +147,20 @@ final class RequestFactory {
         if (!nodes.isEmpty()) {
             parameter(url, "node", commaSeparated(nodes));
         }
-        return write(what, request(url.build()).post(RequestBody.EMPTY));
+        return write(what, call("POST", url.build()));
     }
 
     GatewayRequest chunks(String bucket, String key, long from, int limit) throws InvalidRequestException {
         return checked("chunks of " + bucket + "/" + key, what -> {
-            HttpUrl.Builder url = ApiUrls.fileChunks(bucket, key).newBuilder();
+            HttpUrl.Builder url = ApiUrls.ofKey("v1/file-chunks/", bucket, key).newBuilder();
             parameter(url, "from", Long.toString(from));
             parameter(url, "limit", Integer.toString(limit));
             return read(what, url.build());
         });
     }
 
-    GatewayRequest buckets() {
-        return read("buckets", ApiUrls.buckets());
-    }
-
     GatewayRequest owners(String bucket, String key) throws InvalidRequestException {
         return checked("owners of " + bucket + "/" + key, what -> read(what, ApiUrls.owners(bucket, key)));
-    }
-
-    GatewayRequest chunk(ChunkId id) {
-        return read("chunk " + id, ApiUrls.chunk(id));
     }
 
     GatewayRequest createBucket(String bucket, Optional<BucketSettings> settings) throws InvalidRequestException {
@@ -292,9 +185,7 @@ final class RequestFactory {
     }
 
     GatewayRequest deleteBucket(String bucket) throws InvalidRequestException {
-        return checked(
-                "delete bucket " + bucket,
-                what -> writeOnce(what, request(ApiUrls.bucket(bucket)).delete()));
+        return checked("delete bucket " + bucket, what -> writeOnce(what, call("DELETE", ApiUrls.bucket(bucket))));
     }
 
     /** Millions of versions take minutes. */
@@ -316,7 +207,7 @@ final class RequestFactory {
 
     GatewayRequest list(String bucket, ListOptions options) throws InvalidRequestException {
         return checked("list " + bucket + "/" + options.prefix(), what -> {
-            HttpUrl.Builder url = page(ApiUrls.files(bucket), options);
+            HttpUrl.Builder url = page(ApiUrls.ofBucket("v1/files/", bucket), options);
             parameter(url, "consistency", options.consistency().word());
             return read(what, url.build());
         });
@@ -325,12 +216,14 @@ final class RequestFactory {
     GatewayRequest conflicts(String bucket, ListOptions options) throws InvalidRequestException {
         return checked(
                 "list conflicts of " + bucket + "/" + options.prefix(),
-                what -> read(what, page(ApiUrls.conflicts(bucket), options).build()));
+                what -> read(
+                        what,
+                        page(ApiUrls.ofBucket("v1/conflicts/", bucket), options).build()));
     }
 
     GatewayRequest changes(String bucket, Optional<String> cursor) throws InvalidRequestException {
         return harmless("changes of " + bucket, () -> {
-            HttpUrl.Builder url = ApiUrls.changes(bucket).newBuilder();
+            HttpUrl.Builder url = ApiUrls.ofBucket("v1/changes/", bucket).newBuilder();
             cursor.ifPresent(text -> parameter(url, "cursor", text));
             return url.build();
         });
@@ -339,7 +232,7 @@ final class RequestFactory {
     GatewayRequest uploads(String bucket, ListOptions options) throws InvalidRequestException {
         return harmless(
                 "list uploads of " + bucket,
-                () -> page(ApiUrls.uploads(bucket), options)
+                () -> page(ApiUrls.ofBucket("v1/uploads/", bucket), options)
                         .removeAllQueryParameters("delimiter")
                         .build());
     }
@@ -350,7 +243,7 @@ final class RequestFactory {
     }
 
     GatewayRequest abort(String name, Supplier<HttpUrl> upload) throws InvalidRequestException {
-        return checked(name, what -> write(what, request(upload.get()).delete()));
+        return checked(name, what -> write(what, call("DELETE", upload.get())));
     }
 
     /** Asks for a page of a listing that knows no folders. */
@@ -443,8 +336,7 @@ final class RequestFactory {
     GatewayRequest dropConflict(String bucket, String key, VersionId loser) throws InvalidRequestException {
         return checked(
                 "drop conflict " + bucket + "/" + key + " v" + loser,
-                what -> write(
-                        what, request(ApiUrls.conflict(bucket, key, loser)).delete()));
+                what -> write(what, call("DELETE", ApiUrls.conflict(bucket, key, loser))));
     }
 
     /** A read of the file at this URL. */
@@ -456,18 +348,26 @@ final class RequestFactory {
         return request(url, headers(options.timeout()));
     }
 
-    private GatewayRequest read(String what, HttpUrl url) {
+    GatewayRequest read(String what, HttpUrl url) {
         return GatewayRequest.read(what, request(url).build(), PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** A write that has the same effect if it is sent twice. */
-    private GatewayRequest write(String what, Request.Builder request) {
+    GatewayRequest write(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), true, PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** A write that is not sent again after its response was lost. */
-    private GatewayRequest writeOnce(String what, Request.Builder request) {
+    GatewayRequest writeOnce(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), false, PutOptions.DEFAULT_TIMEOUT);
+    }
+
+    Request.Builder call(String method, HttpUrl url) {
+        return request(url).method(method, RequestBody.EMPTY);
+    }
+
+    Request.Builder call(String method, HttpUrl url, JsonObject json) {
+        return request(url).method(method, body(json));
     }
 
     private Request.Builder request(HttpUrl url) {

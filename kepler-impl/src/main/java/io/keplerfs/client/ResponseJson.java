@@ -26,10 +26,7 @@ final class ResponseJson {
         try {
             return parser.apply(StrictJson.parseAnswer(json).getAsJsonObject());
         } catch (RuntimeException unexpected) {
-            ProtocolException malformed = new ProtocolException(
-                    "the response to " + response.request().method() + " "
-                            + response.request().url() + " is not what docs/reference/http.md says: "
-                            + unexpected.getMessage());
+            ProtocolException malformed = FileHeaders.malformed(response, String.valueOf(unexpected.getMessage()));
             malformed.initCause(unexpected);
             throw malformed;
         }
