@@ -179,7 +179,7 @@ public final class RemoteCluster
 
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
-        return client.fetch(() -> requests.status(), as(ClusterJson.STATUS));
+        return client.fetch(requests::status, as(ClusterJson.STATUS));
     }
 
     @Override

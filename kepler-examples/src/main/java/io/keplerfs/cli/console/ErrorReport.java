@@ -107,8 +107,8 @@ public final class ErrorReport
     }
 
     private static boolean isSet(CommandLine command, String option) {
-        ParseResult parsed = command.getParseResult();
-        return parsed != null && parsed.matchedOptionValue(option, false);
+        CommandLine.Model.OptionSpec flag = command.getCommandSpec().findOption(option);
+        return flag != null && Boolean.TRUE.equals(flag.getValue());
     }
 
     private static String whatHappened(CommandLine command, Throwable failure) {
