@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.base.wire.FollowRule;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.FollowerState;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.mirror.KeplerSite;
