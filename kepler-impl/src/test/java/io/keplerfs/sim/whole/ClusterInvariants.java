@@ -104,13 +104,24 @@ final class ClusterInvariants {
     void acknowledged(Call call) {
         for (ChunkId id : ContentGenerator.chunksOf(call.content)) {
             long copies = world.nodes().stream()
-                    .filter(node ->
-                            node.onDisk(tables -> tables.chunk(id)).isPresent() || node.beforeRestore.hasGood(id))
+                    .filter(node -> node.onDisk(tables -> tables.chunk(id)).isPresent()
+                            || node.beforeRestore.hasGood(id)
+                            || (node.diskContent.purgedNanos.getOrDefault(id, 0L) > call.called
+                                    && wasReplacedMeanwhile(call)))
                     .count();
             if (copies < Ring.majority(WholeSimulation.REPLICATION)) {
                 world.violation("acknowledged with " + copies + " copies of chunk " + id + ": " + call);
             }
         }
+    }
+
+    /** A node that is paused after its commit can acknowledge a version whose chunks have rightly been collected by then. */
+    private boolean wasReplacedMeanwhile(Call call) {
+        return world.histories().stream()
+                .filter(history -> history.calls.contains(call))
+                .flatMap(history -> history.calls.stream())
+                .anyMatch(other ->
+                        other != call && other.kind != Kind.GET && other.mayCount() && other.returned > call.called);
     }
 
     /** Checks that a listing contains every key whose write was acknowledged before, unless it may have been deleted. */

@@ -5,6 +5,8 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -16,6 +18,9 @@ final class DiskContent {
     int formatLevel = 1;
     /** Bytes by chunk, possibly damaged. A file counts only if its chunk has a row. */
     final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
+
+    /** When each chunk last left the trash for good. */
+    final Map<ChunkId, Long> purgedNanos = new HashMap<>();
 
     /** Whether an undamaged copy would survive a power cut now. */
     boolean hasGood(ChunkId id) {

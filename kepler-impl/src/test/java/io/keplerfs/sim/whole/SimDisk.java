@@ -430,6 +430,7 @@ final class SimDisk implements Store {
                 })
                 .thenApply(old -> {
                     dropFiles(old);
+                    old.forEach(id -> diskContent.purgedNanos.put(id, world.nowNanos()));
                     return old.size();
                 });
     }
