@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gets gossip with another secret"
           description: "Its log names the sender. Give that node the secret of the cluster, or remove it from the seeds. See 'kepler keys --help'."
+      - alert: KeplerJobFailing
+        expr: increase(kepler_job_failures_total[4h]) >= 3 and time() - kepler_job_last_success_timestamp_seconds > 5400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The background job {{ $labels.work }} keeps failing on {{ $labels.instance }}"
+          description: "The log of the node has the reason, and 'kepler repair' shows whether other nodes fail too. The job keeps trying."
       - alert: KeplerCertificateExpires
         expr: kepler_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10m

@@ -110,6 +110,24 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [ { labels: '{alertname="KeplerDiskNearlyFull"}', value: 1 } ]
+  - name: JobFailing
+    interval: 1m
+    input_series:
+      - { series: 'kepler_job_failures_total{job="kepler",instance="a",work="scrub"}', values: '0+1x120' }
+      - { series: 'kepler_job_last_success_timestamp_seconds{job="kepler",instance="a",work="scrub"}', values: '60+0x120' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [ { labels: '{alertname="KeplerJobFailing"}', value: 1 } ]
+  - name: a job that succeeds between its failures
+    interval: 1m
+    input_series:
+      - { series: 'kepler_job_failures_total{job="kepler",instance="a",work="scrub"}', values: '0+1x120' }
+      - { series: 'kepler_job_last_success_timestamp_seconds{job="kepler",instance="a",work="scrub"}', values: '0+60x120' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples: []
   - name: DiskDamaged
     interval: 1m
     input_series:

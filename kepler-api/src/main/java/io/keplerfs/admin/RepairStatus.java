@@ -4,6 +4,7 @@ import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
+import io.keplerfs.values.RecurringJob;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Optional;
  * @param bandwidthBytesPerSecond limit for copies in the background
  * @param trashBytes disk space of chunks in the trash, which are deleted after a retention of one day
  * @param unreferencedBytes disk space of chunks that no file needs as far as this node knows, and that are not in the trash yet
+ * @param recurringJobs all work that the node repeats in the background, by name. Empty if an older release has sent or passed on the status
  */
 public record RepairStatus(
         NodeId node,
@@ -32,10 +34,34 @@ public record RepairStatus(
         long underReplicatedChunks,
         long bandwidthBytesPerSecond,
         long trashBytes,
-        long unreferencedBytes) {
+        long unreferencedBytes,
+        List<RecurringJob> recurringJobs) {
     public RepairStatus {
         jobs = List.copyOf(jobs);
         backlog = List.copyOf(backlog);
+        recurringJobs = List.copyOf(recurringJobs);
+    }
+
+    /** A status without recurring jobs. */
+    public RepairStatus(
+            NodeId node,
+            String label,
+            List<JobProgress> jobs,
+            List<Backlog> backlog,
+            long underReplicatedChunks,
+            long bandwidthBytesPerSecond,
+            long trashBytes,
+            long unreferencedBytes) {
+        this(
+                node,
+                label,
+                jobs,
+                backlog,
+                underReplicatedChunks,
+                bandwidthBytesPerSecond,
+                trashBytes,
+                unreferencedBytes,
+                List.of());
     }
 
     /** The number of chunk copies that this node has to deliver. */
@@ -81,6 +107,7 @@ public record RepairStatus(
                 underReplicatedChunks,
                 bandwidthBytesPerSecond,
                 trashBytes,
-                unreferencedBytes);
+                unreferencedBytes,
+                recurringJobs);
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.access;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
@@ -57,8 +59,9 @@ public final class KeyCache {
 
     /** Reads the keys now and every few seconds, as long as the loop runs. */
     public void keepFresh() {
-        refresh();
-        loop.schedule(PERIOD, this::keepFresh);
+        Supplier<CompletableFuture<?>> read =
+                () -> refresh().thenAccept(answered -> checkState(answered, "too few nodes answer"));
+        loop.execute(loop.jobs().atRate("access-keys", () -> PERIOD, read)::start);
     }
 
     /** Whether the keys may be used without a {@link #refresh}. False after this process was paused, for example. */
@@ -141,7 +144,8 @@ public final class KeyCache {
             return;
         }
         long began = loop.nanoTime();
-        loop.when(registers.get(), (found, failure) -> {
+        // A read that throws must end too, or no other one would follow.
+        loop.when(CompletableFuture.completedFuture(registers).thenCompose(Supplier::get), (found, failure) -> {
             if (found == null) {
                 log.debug("the last known access keys stay valid: {}", String.valueOf(failure));
             } else {

@@ -30,6 +30,7 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
+import io.keplerfs.values.RecurringJob;
 import io.keplerfs.values.RepairJob;
 import java.net.URI;
 import java.nio.file.Path;
@@ -175,6 +176,12 @@ public final class ClusterJson {
         return progress;
     });
 
+    private static final Codec<RecurringJob> RECURRING = object(json -> new RecurringJob(
+            json.field("name", RecurringJob::name, TEXT),
+            json.optional("lastSuccessAt", RecurringJob::lastSuccess, TIME),
+            json.field("failures", RecurringJob::failures, LONG),
+            json.field("consecutiveFailures", RecurringJob::consecutiveFailures, LONG)));
+
     private static final Codec<RepairStatus> REPAIR_OF_NODE = object(json -> {
         NodeId node = json.field("node", RepairStatus::node, NODE_ID);
         String label = json.field("label", RepairStatus::label, TEXT);
@@ -186,7 +193,10 @@ public final class ClusterJson {
         long unreferencedBytes = json.field("unreferencedBytes", RepairStatus::unreferencedBytes, LONG);
         List<Backlog> backlog = json.field("backlog", RepairStatus::backlog, BACKLOG.list());
         List<JobProgress> jobs = json.field("works", RepairStatus::jobs, JOB.list());
-        return new RepairStatus(node, label, jobs, backlog, underReplicated, bandwidth, trashBytes, unreferencedBytes);
+        List<RecurringJob> recurring =
+                json.fieldUnless(List.of(), "recurringJobs", RepairStatus::recurringJobs, RECURRING.list());
+        return new RepairStatus(
+                node, label, jobs, backlog, underReplicated, bandwidth, trashBytes, unreferencedBytes, recurring);
     });
 
     public static final Codec<RepairReport> REPAIR = object(json -> new RepairReport(

@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,13 +37,18 @@ final class DiskWatch {
 
     /** Called once, on the loop. */
     void start() {
+        loop.jobs().withPause("disk-check", INTERVAL, this::probe).start();
+    }
+
+    private CompletableFuture<?> probe() {
+        CompletableFuture<Store.Usage> answer = store.write(tables -> store.usage());
         Loop.Timer limit = loop.schedule(LIMIT, () -> {
             hangs = true;
             log.warn(
                     "the disk of this node has not answered for {} s. The node is silent until it does",
                     LIMIT.toSeconds());
         });
-        loop.when(store.write(tables -> store.usage()), (usage, failure) -> {
+        loop.when(answer, (usage, failure) -> {
             limit.cancel();
             if (hangs) {
                 hangs = false;
@@ -51,8 +57,8 @@ final class DiskWatch {
             if (usage != null) {
                 logIfFull(usage);
             }
-            loop.schedule(INTERVAL, this::start);
         });
+        return answer;
     }
 
     /** Logs the end only when there is more room, so that a disk at the limit does not fill the log. */

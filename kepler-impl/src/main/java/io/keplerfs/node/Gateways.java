@@ -105,7 +105,7 @@ public final class Gateways {
                                 gateway.clusterMillis(),
                                 random,
                                 access.settings().auditWrites())
-                        .listen(parts.cluster()::bucketsWithNote)
+                        .listen(parts.environment().loop(), parts.cluster()::bucketsWithNote)
                 : 0;
         return new Ports(http, s3);
     }

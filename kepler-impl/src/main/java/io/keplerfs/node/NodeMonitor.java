@@ -7,6 +7,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.Member;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.monitor.ClusterSnapshot;
 import io.keplerfs.cluster.monitor.ClusterSnapshot.Role;
@@ -46,6 +47,7 @@ final class NodeMonitor implements ClusterMonitor {
     private final NodeReportRpc reports;
     private final CopiesRpc copies;
     private final EventLog log;
+    private long sampledNanos;
 
     /** This and the next field are confined to the loop. */
     private Optional<View> lastView;
@@ -77,15 +79,14 @@ final class NodeMonitor implements ClusterMonitor {
     void start() {
         environment.listeners().add(log);
         views.onChange(ownership -> noteView(ownership.newest()));
-        sampleTraffic();
+        sampledNanos = loop.nanoTime();
+        Scheduler.Job sampling = loop.jobs().every("traffic-sampling", TrafficMeter.PERIOD, this::sampleTraffic);
+        loop.execute(() -> sampling.startAfter(TrafficMeter.PERIOD));
     }
 
     private void sampleTraffic() {
-        long began = loop.nanoTime();
-        loop.schedule(TrafficMeter.PERIOD, () -> {
-            traffic.endPeriod(loop.nanoTime() - began, environment.store().usage());
-            sampleTraffic();
-        });
+        traffic.endPeriod(loop.nanoTime() - sampledNanos, environment.store().usage());
+        sampledNanos = loop.nanoTime();
     }
 
     private void noteView(View view) {

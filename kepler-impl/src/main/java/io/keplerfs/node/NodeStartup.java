@@ -1,11 +1,15 @@
 package io.keplerfs.node;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.TlsFiles;
 import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Listeners;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
@@ -53,7 +57,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -249,7 +253,7 @@ final class NodeStartup {
         Listeners listeners = closeStack.add(new Listeners(threads.forApplication("events"), flight::tell));
         closeStack.add(() -> calls.end(FAIL_TIMEOUT));
         Optional<Supplier<TlsIdentity>> certificates =
-                watch("transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
+                watch(loop, "transfer", options.nodeTls(), "NODE_TLS_CERT, NODE_TLS_KEY and NODE_TLS_CA (nodeTls)");
         Backends.Links links = backends.openLinks(store, certificates);
         ClusterSecrets secrets = ClusterSecrets.open(
                 store,
@@ -342,7 +346,8 @@ final class NodeStartup {
         if (!Gateways.areWanted(options)) {
             return Gateways.Ports.NONE;
         }
-        var tls = watch("http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)");
+        var tls = watch(
+                parts.environment().loop(), "http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)");
         // Netty leaves a thread-local map on each thread that calls it.
         return threads.aside("http-start", () -> {
             Gateways gateways = new Gateways(options, tls, threads.of("http"), parts, monitor);
@@ -353,15 +358,21 @@ final class NodeStartup {
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */
-    private Optional<Supplier<TlsIdentity>> watch(String port, Optional<TlsFiles> files, String settings)
+    private Optional<Supplier<TlsIdentity>> watch(Loop loop, String port, Optional<TlsFiles> files, String settings)
             throws IOException {
         if (files.isEmpty()) {
             return Optional.empty();
         }
         CertificateFiles certificates = new CertificateFiles(files.get(), settings);
-        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.of("certificates"));
-        closeStack.add(() -> NodeResources.end(timer));
-        var unused = timer.scheduleWithFixedDelay(() -> certificates.refresh(Instant.now()), 0, 1, TimeUnit.SECONDS);
+        ThreadPoolExecutor reader = Scheduler.threadForBlockingJob(threads.of("certificates"));
+        closeStack.add(() -> NodeResources.end(reader));
+        Runnable read = () -> checkState(certificates.refresh(Instant.now()), "the files of %s are unusable", settings);
+        loop.execute(
+                loop.jobs()
+                        .withPause(
+                                port + "-certificate",
+                                Duration.ofSeconds(1),
+                                () -> CompletableFuture.runAsync(read, reader))::start);
         certificatesByPort.put(port, certificates);
         return Optional.of(certificates);
     }

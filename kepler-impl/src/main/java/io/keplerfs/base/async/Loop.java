@@ -40,6 +40,11 @@ public interface Loop {
     /** Random source of this node. Confined to the loop. */
     RandomGenerator random();
 
+    /** Runs recurring work. A loop whose jobs somebody watches returns the same scheduler each time. Thread-safe. */
+    default Scheduler jobs() {
+        return new Scheduler(this);
+    }
+
     /** Runs the action on the loop once the stage is done, with its result or its failure. */
     default <T> void when(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> action) {
         stage.whenComplete(

@@ -76,8 +76,8 @@ public final class CertificateFiles implements Supplier<TlsIdentity> {
         return identity;
     }
 
-    /** Reads the files again. If they cannot be used, it keeps the identity. It warns once of that, and daily of a near end. */
-    public void refresh(Instant time) {
+    /** Reads the files again. If they cannot be used, it keeps the identity and returns false. It warns once of that, and daily of a near end. */
+    public boolean refresh(Instant time) {
         try {
             Content now = Content.read(files);
             if (!now.equals(loaded)) {
@@ -102,6 +102,7 @@ public final class CertificateFiles implements Supplier<TlsIdentity> {
             lastProblem = problem;
         }
         warnOfEnd(time);
+        return lastProblem.isEmpty();
     }
 
     private void warnOfEnd(Instant time) {

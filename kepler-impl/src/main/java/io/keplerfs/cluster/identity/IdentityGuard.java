@@ -93,7 +93,9 @@ public final class IdentityGuard {
     /** Call it on the loop, once. */
     public void start() {
         runs.start();
-        removeForgetful();
+        loop.jobs()
+                .withPause("restored-node-removal", RETRY, this::removeForgetful)
+                .start();
     }
 
     /**
@@ -198,15 +200,8 @@ public final class IdentityGuard {
                         + " --i-accept-data-loss");
     }
 
-    private void removeForgetful() {
-        CompletableFuture<?> removal =
-                runs.ledger().forgetful().isEmpty() || refusal().isPresent() ? PASS : viewAdmin.removeForgetful();
-        loop.when(removal, (agreed, failure) -> {
-            if (failure != null) {
-                log.debug("the members that have forgotten are not removed yet: {}", failure.toString());
-            }
-            loop.schedule(RETRY, this::removeForgetful);
-        });
+    private CompletableFuture<?> removeForgetful() {
+        return runs.ledger().forgetful().isEmpty() || refusal().isPresent() ? PASS : viewAdmin.removeForgetful();
     }
 
     private void report(RunLedger before, RunLedger now) {

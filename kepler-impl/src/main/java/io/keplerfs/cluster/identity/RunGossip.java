@@ -128,7 +128,10 @@ final class RunGossip {
     }
 
     void start() {
-        loop.schedule(TICK, this::start);
+        loop.jobs().every("run-gossip", TICK, this::tick).start();
+    }
+
+    private void tick() {
         ticks.incrementAndGet();
         if (!isOn()) {
             return;

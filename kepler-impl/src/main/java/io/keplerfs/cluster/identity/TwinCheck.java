@@ -104,7 +104,7 @@ final class TwinCheck {
         loop.when(CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)), (done, failure) -> {
             first.complete(null);
             views.ownership().ifPresent(this::follow);
-            watch();
+            loop.jobs().withPause("clone-check", AGAIN_AFTER, this::watch).start();
         });
     }
 
@@ -155,16 +155,12 @@ final class TwinCheck {
     }
 
     /** The other process may have been cut off. A node that has only moved is soon in the view with its new address. */
-    private void watch() {
-        CompletableFuture<Void> call = views.ownership()
+    private CompletableFuture<Void> watch() {
+        return views.ownership()
+                .filter(known -> verdict.isEmpty())
                 .flatMap(this::elsewhere)
                 .map(this::call)
                 .orElseGet(() -> CompletableFuture.completedFuture(null));
-        loop.when(call, (done, failure) -> {
-            if (verdict.isEmpty()) {
-                loop.schedule(AGAIN_AFTER, this::watch);
-            }
-        });
     }
 
     private Optional<Peer> elsewhere(Ownership ownership) {

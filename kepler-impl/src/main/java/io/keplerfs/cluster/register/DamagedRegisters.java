@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import static com.google.common.base.Preconditions.checkState;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.base.async.Loop;
@@ -40,17 +41,20 @@ public record DamagedRegisters(Loop loop, Store store, Registers registers) {
 
     /** Starts to look for them. Call once, on the loop. */
     public void start() {
-        check(CHECK_EVERY);
+        loop.jobs()
+                .selfPaced("damaged-registers", DamagedRegisters::backoff, this::repairAll)
+                .start();
     }
 
     /** The pause grows from failure to failure. It begins short, because a node that has just started reaches no other owner. */
-    private void check(Duration afterFailure) {
-        loop.when(replaceAll(), (all, failure) -> {
-            if (Boolean.TRUE.equals(all)) {
-                loop.schedule(CHECK_EVERY, this::start);
-            } else {
-                loop.schedule(afterFailure, () -> check(Times.min(afterFailure.multipliedBy(2), LONGEST_PAUSE)));
-            }
+    private static Duration backoff(long failures) {
+        return Times.min(CHECK_EVERY.multipliedBy(1L << Math.min(failures - 1, 16)), LONGEST_PAUSE);
+    }
+
+    private CompletableFuture<Duration> repairAll() {
+        return replaceAll().thenApply(all -> {
+            checkState(all, "too few other owners answer");
+            return CHECK_EVERY;
         });
     }
 

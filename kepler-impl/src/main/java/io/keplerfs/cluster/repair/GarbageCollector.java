@@ -61,9 +61,9 @@ public final class GarbageCollector {
 
     /** Starts the passes. Call once, on the loop. */
     public void start() {
-        node.repeat("emptying the trash", this::emptyTrash);
-        node.repeat("comparing files with rows", () -> reconcileSlice().thenApply(done -> retention.reconcileEvery()));
-        node.repeat("collecting chunks", () -> collectUnreferenced().thenApply(done -> retention.checkEvery()));
+        node.repeat("trash-purge", this::emptyTrash);
+        node.repeat("chunk-file-check", () -> reconcileSlice().thenApply(done -> retention.reconcileEvery()));
+        node.repeat("garbage-collection", () -> collectUnreferenced().thenApply(done -> retention.checkEvery()));
     }
 
     private CompletableFuture<Duration> emptyTrash() {

@@ -63,8 +63,8 @@ final class OldReferenceCheck {
 
     /** Call once, on the loop. */
     void start() {
-        node.repeat("checking old references", () -> pass().thenApply(goOn -> goOn ? PAUSE : retention.checkEvery()));
-        node.repeat("forgetting dropped references", this::removeDropped);
+        node.repeat("old-reference-check", () -> pass().thenApply(goOn -> goOn ? PAUSE : retention.checkEvery()));
+        node.repeat("dropped-reference-sweep", this::removeDropped);
     }
 
     private CompletableFuture<Boolean> pass() {

@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.repair;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
@@ -10,12 +11,9 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Walks over a table of this node in rounds, one step at a time. Its progress survives a restart in a setting with the name of
@@ -30,20 +28,17 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class PeriodicWalk<C> implements PausableJob {
     private static final Duration SAVE_EVERY = Duration.ofSeconds(10);
-    private static final Logger log = LoggerFactory.getLogger(PeriodicWalk.class);
 
     final Loop loop;
     final Store store;
     final Duration roundEvery;
     private final RepairJob job;
     private final Duration checkEvery;
+    private final Scheduler.Job steps;
 
     private Round round = new Round();
     private boolean paused;
-    /** Whether a step is running, or the progress is not loaded yet. */
-    private boolean busy = true;
-
-    private Loop.Timer nextStep = () -> {};
+    private boolean loaded;
     private long savedNanos;
     private long rateSinceNanos;
     private long rateFromBytes;
@@ -88,6 +83,8 @@ public abstract class PeriodicWalk<C> implements PausableJob {
         this.store = store;
         this.roundEvery = roundEvery;
         this.checkEvery = Times.min(checkEvery, roundEvery);
+        this.steps =
+                loop.jobs().selfPaced(job.word(), failures -> this.checkEvery, () -> loaded ? stepIfDue() : load());
     }
 
     /** Works on what follows the cursor, and notes that in the round, on the loop. Completes with the pause before the next step. */
@@ -107,20 +104,19 @@ public abstract class PeriodicWalk<C> implements PausableJob {
 
     /** Resumes the round of an earlier run, and begins new rounds when they are due. Call once, on the loop. */
     public void start() {
-        load();
+        if (!paused) {
+            steps.start();
+        }
     }
 
-    private void load() {
-        loop.when(store.read(tables -> tables.setting(job.word())), (setting, failure) -> {
-            if (setting == null) {
-                loop.schedule(checkEvery, this::load);
-                return;
-            }
+    private CompletableFuture<Duration> load() {
+        return loop.onLoop(store.read(tables -> tables.setting(job.word()))).thenApply(setting -> {
             if (!round.running) {
                 restore(setting.orElse(new byte[0]));
             }
-            busy = false;
-            stepNow();
+            loaded = true;
+            resetRate();
+            return Duration.ZERO;
         });
     }
 
@@ -162,6 +158,7 @@ public abstract class PeriodicWalk<C> implements PausableJob {
     @Override
     public void pause() {
         paused = true;
+        steps.stop();
         if (round.running) {
             save();
         }
@@ -170,46 +167,29 @@ public abstract class PeriodicWalk<C> implements PausableJob {
     @Override
     public void resume() {
         paused = false;
-        stepNow();
+        resetRate();
+        steps.startAfter(Duration.ZERO);
     }
 
-    private void stepNow() {
+    private void resetRate() {
         rateSinceNanos = loop.nanoTime();
         rateFromBytes = round.bytes;
-        stepAfter(Duration.ZERO);
     }
 
-    private void stepAfter(Duration pause) {
-        nextStep.cancel();
-        nextStep = loop.schedule(pause, this::stepIfDue);
-    }
-
-    private void stepIfDue() {
-        if (paused || busy) {
-            return;
-        }
-        long since = loop.time().millis() - round.startedMillis;
-        if (round.running) {
-            runStep(round);
-        } else if (since < 0 || since >= roundEvery.toMillis()) {
+    private CompletableFuture<Duration> stepIfDue() {
+        if (!round.running) {
+            long since = loop.time().millis() - round.startedMillis;
             // A clock that was ahead when a round began must not delay the next one.
+            if (since >= 0 && since < roundEvery.toMillis()) {
+                return CompletableFuture.completedFuture(checkEvery);
+            }
             begin(false);
-            stepNow();
-        } else {
-            stepAfter(checkEvery);
         }
-    }
-
-    private void runStep(Round current) {
-        busy = true;
-        loop.when(step(current), (pause, failure) -> {
-            busy = false;
-            if (pause == null) {
-                log.debug("{}: a step failed and will be retried: {}", job.word(), String.valueOf(failure));
-            } else if (loop.nanoTime() - savedNanos >= SAVE_EVERY.toNanos()) {
+        return loop.onLoop(step(round)).thenApply(pause -> {
+            if (loop.nanoTime() - savedNanos >= SAVE_EVERY.toNanos()) {
                 save();
             }
-            stepAfter(current.equals(round) ? Objects.requireNonNullElse(pause, checkEvery) : Duration.ZERO);
+            return pause;
         });
     }
 
@@ -222,6 +202,7 @@ public abstract class PeriodicWalk<C> implements PausableJob {
         round.urgent = urgent;
         round.itemsBefore = before.items;
         round.bytesBefore = before.bytes;
+        resetRate();
         save();
     }
 

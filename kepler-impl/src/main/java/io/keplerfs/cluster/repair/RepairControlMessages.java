@@ -9,6 +9,7 @@ import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
+import io.keplerfs.values.RecurringJob;
 import io.keplerfs.values.RepairJob;
 import java.time.Instant;
 import java.util.List;
@@ -22,6 +23,8 @@ import java.util.concurrent.CompletionException;
  * request  u8 kind | u8 command | text job to start, pause or resume | long bytes per second to throttle
  * answer   u8 0 | status  or  u8 1 | text why the command is refused
  * status   list of job | list of backlog | long under-replicated chunks | long bandwidth | long trash | long unreferenced
+ *          | [ list of health ], which older releases neither send nor read
+ * health   text name | long last success, as last finished | long failures | long consecutive failures
  * backlog  text priority | long tasks | long chunks | long bytes
  * job      text name | text state | long done | long total | long done bytes | long total bytes
  *          | long bytes per second | long found | long last finished, milliseconds since 1970, -1 never
@@ -50,7 +53,13 @@ final class RepairControlMessages {
         WireWriter out = new WireWriter().u8(DONE).list(status.jobs(), RepairControlMessages::write);
         out.list(status.backlog(), RepairControlMessages::write);
         out.int64(status.underReplicatedChunks()).int64(status.bandwidthBytesPerSecond());
-        return out.int64(status.trashBytes()).int64(status.unreferencedBytes()).toMessage();
+        out.int64(status.trashBytes()).int64(status.unreferencedBytes());
+        return out.list(status.recurringJobs(), RepairControlMessages::write).toMessage();
+    }
+
+    private static void write(WireWriter out, RecurringJob job) {
+        out.text(job.name()).int64(job.lastSuccess().map(Instant::toEpochMilli).orElse(-1L));
+        out.int64(job.failures()).int64(job.consecutiveFailures());
     }
 
     private static void write(WireWriter out, Backlog backlog) {
@@ -78,7 +87,14 @@ final class RepairControlMessages {
         List<Backlog> backlog = in.list(
                 reader -> new Backlog(Priority.valueOf(reader.text()), reader.int64(), reader.int64(), reader.int64()));
 
-        return new RepairStatus(node, label, jobs, backlog, in.int64(), in.int64(), in.int64(), in.int64());
+        return new RepairStatus(
+                node, label, jobs, backlog, in.int64(), in.int64(), in.int64(), in.int64(), readHealth(in));
+    }
+
+    private static List<RecurringJob> readHealth(WireReader in) {
+        return in.remaining() == 0
+                ? List.of()
+                : in.list(job -> new RecurringJob(job.text(), readTime(job), job.int64(), job.int64()));
     }
 
     private static JobProgress readJob(WireReader in) {
@@ -91,6 +107,10 @@ final class RepairControlMessages {
                 in.int64(),
                 in.int64(),
                 in.int64(),
-                Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli));
+                readTime(in));
+    }
+
+    private static Optional<Instant> readTime(WireReader in) {
+        return Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli);
     }
 }

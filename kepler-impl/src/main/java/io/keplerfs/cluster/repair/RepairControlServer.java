@@ -4,6 +4,7 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.KeplerEvent.RepairProgress;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.cluster.repair.RepairControlMessages.Command;
 import io.keplerfs.cluster.repair.context.PausableJob;
 import io.keplerfs.cluster.repair.context.RepairContext;
@@ -17,8 +18,10 @@ import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
+import io.keplerfs.values.RecurringJob;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -27,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -44,7 +48,7 @@ public final class RepairControlServer {
     private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
     private static final long REPORT_NANOS = Duration.ofSeconds(5).toNanos();
     /** Interval between two sums of the bytes that could be freed, which read a whole index. */
-    private static final long SPACE_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final Duration SPACE_EVERY = Duration.ofSeconds(30);
 
     private static final Logger log = LoggerFactory.getLogger(RepairControlServer.class);
 
@@ -92,14 +96,15 @@ public final class RepairControlServer {
 
     /** Starts to watch the jobs. Call once, on the loop. */
     public void start() {
-        readSpace();
-        watch();
+        loop.jobs()
+                .selfPaced("garbage-count", failures -> SPACE_EVERY, this::readSpace)
+                .start();
+        loop.jobs().every("repair-report", CHECK_EVERY, this::watch).start();
     }
 
     private void watch() {
         latest = status();
         latest.jobs().forEach(this::report);
-        loop.schedule(CHECK_EVERY, this::watch);
     }
 
     private RepairStatus status() {
@@ -116,7 +121,8 @@ public final class RepairControlServer {
                 Math.max(queuedShort, view.map(this::chunksOfSilentOwners).orElse(0L)),
                 node.bandwidth().bytesPerSecond(),
                 space.trashBytes(),
-                space.unreferencedBytes());
+                space.unreferencedBytes(),
+                loop.jobs().status());
     }
 
     /**
@@ -146,12 +152,12 @@ public final class RepairControlServer {
                 .sum();
     }
 
-    private void readSpace() {
+    private CompletableFuture<Duration> readSpace() {
         long began = loop.nanoTime();
-        loop.when(node.store().read(Store.Snapshot::space), (read, failure) -> {
-            space = read == null ? space : read;
+        return loop.onLoop(node.store().read(Store.Snapshot::space)).thenApply(read -> {
+            space = read;
             // However much garbage there is, its sum gets a hundredth of the time.
-            loop.schedule(Duration.ofNanos(Math.max(SPACE_NANOS, 100 * (loop.nanoTime() - began))), this::readSpace);
+            return Times.max(SPACE_EVERY, Duration.ofNanos(100 * (loop.nanoTime() - began)));
         });
     }
 
@@ -244,7 +250,24 @@ public final class RepairControlServer {
         jobs(measures, now, "kepler_repair_left_bytes", "bytes left in this round", RepairControlServer::left);
         jobs(measures, now, "kepler_repair_bytes_per_second", "measured rate", JobProgress::bytesPerSecond);
         jobs(measures, now, "kepler_repair_found", "differences or damages found in this round", JobProgress::found);
+        List<RecurringJob> recurring = loop.jobs().status();
+        for (RecurringJob job : recurring) {
+            measures.add(Measure.counter("kepler_job_failures_total", "failed runs", work(job.name()), job.failures()));
+        }
+        for (RecurringJob job : recurring) {
+            double seconds = job.lastSuccess().orElse(Instant.EPOCH).toEpochMilli() / 1e3;
+            measures.add(Measure.gauge(
+                    "kepler_job_last_success_timestamp_seconds",
+                    "end of the last good run",
+                    work(job.name()),
+                    seconds));
+        }
         return measures;
+    }
+
+    /** Prometheus has its own label {@code job}. */
+    private static String work(String job) {
+        return "work=\"" + job + "\"";
     }
 
     private static int isIn(JobProgress job, JobProgress.State state) {
@@ -270,7 +293,7 @@ public final class RepairControlServer {
     private static void jobs(
             List<Measure> measures, RepairStatus now, String name, String help, ToDoubleFunction<JobProgress> value) {
         for (JobProgress job : now.jobs()) {
-            measures.add(Measure.gauge(name, help, "work=\"" + job.job().word() + "\"", value.applyAsDouble(job)));
+            measures.add(Measure.gauge(name, help, work(job.job().word()), value.applyAsDouble(job)));
         }
     }
 }

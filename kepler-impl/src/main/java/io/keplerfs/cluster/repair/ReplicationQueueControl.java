@@ -42,8 +42,7 @@ public final class ReplicationQueueControl implements PausableJob {
 
     /** Starts to measure. Call once, on the loop. */
     public void start() {
-        measure();
-        loop.schedule(MEASURE_EVERY, this::start);
+        loop.jobs().every("queue-sampling", MEASURE_EVERY, this::measure).start();
     }
 
     private void measure() {

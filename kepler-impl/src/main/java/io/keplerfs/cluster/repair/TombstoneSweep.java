@@ -45,27 +45,24 @@ public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemov
 
     /** Schedules the first scan. Call once, on the loop. */
     public void start() {
-        scanAfter(Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis())));
+        Duration first = Duration.ofMillis(loop.random().nextLong(PERIOD.toMillis()));
+        loop.jobs().withPause("tombstone-sweep", PERIOD, this::scan).startAfter(first);
     }
 
     private Duration age() {
         return Times.max(AGE, tombstones.keptForFeeds());
     }
 
-    private void scanAfter(Duration delay) {
-        loop.elapsed(delay).thenCompose(due -> scan()).thenAccept(removed -> {
-            if (removed > 0) {
-                log.info("removed {} tombstones older than {} hours", removed, age().toHours());
-            }
-            scanAfter(PERIOD);
-        });
-    }
-
-    /** Scans once, and completes with the number of tombstones removed. Never fails. Call it on the loop. */
+    /** Scans once, and completes with the number of tombstones removed. Fails if it ends early. Call it on the loop. */
     public CompletableFuture<Long> scan() {
         Scan scan = new Scan();
         return Pages.forEach(loop, TombstoneRemovalRpc.MAX_BATCH, RegisterRow::key, scan::readAfter, scan::sweep)
-                .handle((done, endedEarly) -> scan.removed);
+                .whenComplete((done, endedEarly) -> {
+                    if (scan.removed > 0) {
+                        log.info("removed {} tombstones older than {} hours", scan.removed, age().toHours());
+                    }
+                })
+                .thenApply(done -> scan.removed);
     }
 
     private final class Scan {

@@ -163,7 +163,7 @@ public final class ReplicationQueue {
     /** Starts to deliver. Called once. */
     public void start() {
         retryNow();
-        look();
+        loop.jobs().every("queue-dispatch", PERIOD, this::look).start();
     }
 
     private void look() {
@@ -176,7 +176,6 @@ public final class ReplicationQueue {
                 absent.removeTasks(served, counts.waiting());
             }
         }
-        loop.schedule(PERIOD, this::look);
     }
 
     /**

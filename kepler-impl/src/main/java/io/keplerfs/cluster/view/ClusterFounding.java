@@ -110,11 +110,10 @@ public final class ClusterFounding implements ClusterEntry {
         views.onChange(ownership -> cardChanged.run());
         watchForData();
         waitingSinceNanos = loop.nanoTime();
-        look();
+        loop.jobs().every("bootstrap", LOOK_EVERY, this::look).start();
     }
 
     private void look() {
-        loop.schedule(LOOK_EVERY, this::look);
         if (views.isChangingCluster() || views.newest().isPresent()) {
             return;
         }

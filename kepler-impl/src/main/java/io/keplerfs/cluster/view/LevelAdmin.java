@@ -44,12 +44,11 @@ public final class LevelAdmin {
         if (views.known().isPresent() && !views.level().has(FormatLevel.NEWEST)) {
             releases.record().count(Duration.ZERO);
         }
-        loop.schedule(TICK, this::tick);
+        loop.jobs().every("format-level", TICK, this::tick).startAfter(TICK);
     }
 
     /** A rise needs every member, so it is enough that the first one tries. */
     private void tick() {
-        loop.schedule(TICK, this::tick);
         Optional<View> behind = views.ownership()
                 .map(Ownership::newest)
                 .filter(view -> view.level().number() < releases.own().newestLevel());

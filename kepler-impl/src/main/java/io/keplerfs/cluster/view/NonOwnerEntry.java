@@ -46,12 +46,11 @@ public final class NonOwnerEntry implements ClusterEntry {
     @Override
     public void start() {
         views.onChange(ownership -> membership.cardChanged());
-        look();
+        loop.jobs().every("owner-search", LOOK_EVERY, this::look).start();
     }
 
     /** {@link ViewGossip} asks only the members of the known view, which may all have been replaced. */
     private void look() {
-        loop.schedule(LOOK_EVERY, this::look);
         if (views.known().stream().flatMap(known -> known.allMembers().stream()).anyMatch(rpc::reachable)) {
             looksWithoutOwner = 0;
             return;

@@ -96,11 +96,15 @@ final class ViewGossip {
         });
     }
 
+    void start() {
+        loop.jobs().every("view-gossip", COMPARE_EVERY, this::compare).start();
+    }
+
     /**
      * Compares with the member that comes 1, 2, 4, 8 or more places after this node. News then spread about as fast as between
      * random members, and an idle node of a large cluster keeps few connections open.
      */
-    void start() {
+    private void compare() {
         List<NodeId> others = views.known().stream()
                 .flatMap(known -> known.allMembers().stream())
                 .filter(node -> !node.equals(rpc.self()) && rpc.reachable(node))
@@ -111,7 +115,6 @@ final class ViewGossip {
             int places = 1 << loop.random().nextInt(Integer.SIZE - Integer.numberOfLeadingZeros(others.size()));
             exchange(others.get((next + places - 1) % others.size()));
         }
-        loop.schedule(COMPARE_EVERY, this::start);
     }
 
     /** Passes on a change that this node has stored. */

@@ -97,10 +97,7 @@ public final class ViewProposer {
 
     /** Starts to look at the membership. Call it on the loop, once. */
     public void start() {
-        loop.schedule(TICK, () -> {
-            start();
-            tick(true);
-        });
+        loop.jobs().every("view-proposal", TICK, () -> tick(true)).startAfter(TICK);
     }
 
     /**

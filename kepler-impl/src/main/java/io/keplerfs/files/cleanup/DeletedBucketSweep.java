@@ -24,8 +24,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Frees what deleted buckets have left in their spaces, once an hour. After a sweep that has found nothing, it rests until this node
@@ -38,8 +36,6 @@ public final class DeletedBucketSweep {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** Each bucket that is alive costs one page. */
     private static final int PAGE = 32;
-
-    private static final Logger log = LoggerFactory.getLogger(DeletedBucketSweep.class);
 
     private final NodeContext node;
     private final BucketCatalog buckets;
@@ -59,33 +55,30 @@ public final class DeletedBucketSweep {
 
     /** The first sweep comes early, so that a node that restarts often sweeps too. */
     public void start() {
-        sweepAfter(hour().dividedBy(6));
+        // The longest upload is a day. Simulations have shorter days.
+        Duration hour = node.limits().longestUpload().dividedBy(24);
+        node.loop()
+                .jobs()
+                .withPause("deleted-bucket-sweep", hour, this::sweepIfDue)
+                .startAfter(hour.dividedBy(6));
     }
 
-    /** The longest upload is a day. Simulations have shorter days. */
-    private Duration hour() {
-        return node.limits().longestUpload().dividedBy(24);
-    }
-
-    private void sweepAfter(Duration delay) {
-        node.loop().schedule(delay, this::sweepIfDue);
-    }
-
-    private void sweepIfDue() {
+    private CompletableFuture<Void> sweepIfDue() {
         long heard = buckets.knownDeletes();
         boolean isRecent =
                 node.nowMillis() - sweptMillis < node.limits().longestUpload().toMillis();
         if (foundNothing && heard == deletesHeard && isRecent) {
-            sweepAfter(hour());
-            return;
+            return completedFuture(null);
         }
         foundNothing = node.views().level().has(FormatLevel.TWO);
         deletesHeard = heard;
         sweptMillis = node.nowMillis();
-        sweepFrom(null);
+        CompletableFuture<Void> swept = new CompletableFuture<>();
+        sweepFrom(null, swept);
+        return swept;
     }
 
-    private void sweepFrom(@Nullable RegisterKey cursor) {
+    private void sweepFrom(@Nullable RegisterKey cursor, CompletableFuture<Void> swept) {
         // Below level 2, the next bucket with the name uses the same space.
         CompletableFuture<Optional<RegisterKey>> step = node.views().level().has(FormatLevel.TWO)
                 ? node.disk()
@@ -94,13 +87,13 @@ public final class DeletedBucketSweep {
                 : completedFuture(Optional.empty());
         node.loop().when(step, (next, failure) -> {
             if (next != null && next.isPresent()) {
-                sweepFrom(next.get());
-                return;
+                sweepFrom(next.get(), swept);
             } else if (failure != null) {
                 foundNothing = false;
-                log.debug("deleted buckets are swept next time: {}", failure.toString());
+                swept.completeExceptionally(failure);
+            } else {
+                swept.complete(null);
             }
-            sweepAfter(hour());
         });
     }
 

@@ -64,10 +64,12 @@ public record ConflictStore(
 
     /** Starts the sweeps. Called once, on the loop. */
     public void start() {
-        node.loop()
-                .elapsed(Times.min(node.limits().conflictRetention(), LONGEST_SWEEP))
-                .thenCompose(due -> node.disk().forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired)))
-                .whenComplete((swept, failure) -> start());
+        Duration pause = Times.min(node.limits().conflictRetention(), LONGEST_SWEEP);
+        node.loop().jobs().withPause("conflict-sweep", pause, this::sweep).startAfter(pause);
+    }
+
+    private CompletableFuture<Void> sweep() {
+        return node.disk().forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired));
     }
 
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */

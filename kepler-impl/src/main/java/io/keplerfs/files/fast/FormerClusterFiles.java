@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,12 +76,12 @@ public final class FormerClusterFiles {
 
     /** Hands over one page after another, now and whenever this node has moved to another cluster. Called once, on the loop. */
     public void start() {
-        node.loop().when(handOverSome(), (more, failure) -> {
-            if (failure != null) {
-                log.debug("files of a former cluster wait: {}", failure.toString());
-            }
-            node.loop().schedule(Boolean.TRUE.equals(more) ? Duration.ZERO : PERIOD, this::start);
-        });
+        Supplier<CompletableFuture<Duration>> step =
+                () -> handOverSome().thenApply(more -> more ? Duration.ZERO : PERIOD);
+        node.loop()
+                .jobs()
+                .selfPaced("former-cluster-files", failures -> PERIOD, step)
+                .start();
     }
 
     private record Left(Optional<Page> page, int pending) {}

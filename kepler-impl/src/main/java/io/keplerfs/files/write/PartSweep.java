@@ -33,23 +33,28 @@ public record PartSweep(Loop loop, LocalDisk disk, Views views, Rpc rpc, PartUpl
 
     /** The first sweep comes early, so that a node that restarts often sweeps too. */
     public void start() {
-        sweepAfter(records.hour().dividedBy(12));
+        Duration hour = records.hour();
+        loop.jobs().withPause("multipart-sweep", hour, this::sweep).startAfter(hour.dividedBy(12));
     }
 
-    private void sweepAfter(Duration delay) {
-        loop.elapsed(delay)
-                .thenCompose(due -> disk.forEachPage(PartUploadName.PARTS, this::sweep))
-                .thenCompose(swept -> disk.forEachPage(PartUploadName.RECORDS, this::sweep))
-                .whenComplete((swept, failure) -> sweepAfter(records.hour()));
+    /** An upload that fails does not keep the others from their turn. The sweep then fails at its end. */
+    private CompletableFuture<Void> sweep() {
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        return disk.forEachPage(PartUploadName.PARTS, rows -> sweep(rows, outcome))
+                .thenCompose(swept -> disk.forEachPage(PartUploadName.RECORDS, rows -> sweep(rows, outcome)))
+                .thenRun(() -> outcome.getNow(null));
     }
 
-    private CompletableFuture<Void> sweep(List<RegisterRow> rows) {
+    private CompletableFuture<Void> sweep(List<RegisterRow> rows, CompletableFuture<Void> outcome) {
         Map<PartUploadName, List<RegisterKey>> byUpload = rows.stream()
                 .filter(this::mayNeedWork)
                 .map(RegisterRow::key)
                 .filter(this::isOwnTurn)
                 .collect(Collectors.groupingBy(PartUploadName::of, LinkedHashMap::new, Collectors.toList()));
-        return loop.forEach(List.copyOf(byUpload.entrySet()), upload -> sweep(upload.getKey(), upload.getValue()));
+        return loop.forEach(
+                List.copyOf(byUpload.entrySet()),
+                upload -> sweep(upload.getKey(), upload.getValue())
+                        .handle((swept, failure) -> failure != null && outcome.completeExceptionally(failure)));
     }
 
     /** Spares the other owners a read for each upload. If this copy is outdated, the next comparison repairs it. */
@@ -69,19 +74,14 @@ public record PartSweep(Loop loop, LocalDisk disk, Views views, Rpc rpc, PartUpl
     }
 
     private CompletableFuture<Void> sweep(PartUploadName name, List<RegisterKey> registers) {
-        return records.settled(name, TIMEOUT)
-                .thenCompose(found -> {
-                    if (found.filter(records::isExpired).isPresent()) {
-                        return expire(name, found.get());
-                    }
-                    boolean ended = found.isEmpty() || found.get().state() == State.DONE;
-                    Predicate<RegisterKey> leftOver = key -> ended && PartUploadName.isPart(key);
-                    return loop.forEach(registers.stream().filter(leftOver).toList(), parts::delete);
-                })
-                .exceptionally(failure -> {
-                    log.debug("{} is swept next time: {}", name, failure.toString());
-                    return null;
-                });
+        return records.settled(name, TIMEOUT).thenCompose(found -> {
+            if (found.filter(records::isExpired).isPresent()) {
+                return expire(name, found.get());
+            }
+            boolean ended = found.isEmpty() || found.get().state() == State.DONE;
+            Predicate<RegisterKey> leftOver = key -> ended && PartUploadName.isPart(key);
+            return loop.forEach(registers.stream().filter(leftOver).toList(), parts::delete);
+        });
     }
 
     private CompletableFuture<Void> expire(PartUploadName name, PartUploadRecord record) {

@@ -2,6 +2,7 @@ package io.keplerfs.gateway.s3;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.Authenticator;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.gateway.s3.bucket.LifecycleRounds;
 import io.keplerfs.gateway.s3.bucket.LifecycleTime;
@@ -55,10 +56,10 @@ public final class S3Gateway implements WebService {
      *
      * @param bucketsWithNote tells the lifecycle rounds which buckets have rules
      */
-    public int listen(BiFunction<String, String, CompletableFuture<Map<String, String>>> bucketsWithNote)
+    public int listen(Loop loop, BiFunction<String, String, CompletableFuture<Map<String, String>>> bucketsWithNote)
             throws IOException {
         int port = context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
-        lifecycle.start(bucketsWithNote);
+        lifecycle.start(loop, bucketsWithNote);
         return port;
     }
 

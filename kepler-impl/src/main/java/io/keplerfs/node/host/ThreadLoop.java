@@ -4,6 +4,7 @@ import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.async.Scheduler;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,6 +30,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     /** Tasks that have not ended. Whoever raises it from 0 wakes the thread. */
     private final AtomicInteger unfinished = new AtomicInteger();
 
+    private final Scheduler jobs = new Scheduler(this);
     private final ClusterTime time;
     private final RandomGenerator random;
     private final NodeFailure failure;
@@ -119,6 +121,11 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     @Override
     public RandomGenerator random() {
         return random;
+    }
+
+    @Override
+    public Scheduler jobs() {
+        return jobs;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.keplerfs.cluster.register.value;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Ballot;
@@ -52,11 +53,12 @@ public final class HybridClock {
     private @Nullable CompletableFuture<Void> reservation;
     private volatile boolean failing;
     private boolean closed;
-    private Loop.@Nullable Timer renewal;
+    private final Scheduler.Job renewal;
 
     private HybridClock(Loop loop, Store store, NodeId node) {
         this.loop = loop;
         this.store = store;
+        this.renewal = loop.jobs().atRate("clock-reservation", () -> ahead().dividedBy(3), this::reserve);
         this.node = node;
         this.openedNanos = loop.nanoTime();
     }
@@ -71,7 +73,7 @@ public final class HybridClock {
             HybridClock clock = new HybridClock(loop, store, node);
             found.ifPresent(clock::resume);
             return clock.reserve().thenApply(reserved -> {
-                clock.renewRegularly();
+                clock.renewal.start();
                 return clock;
             });
         });
@@ -177,17 +179,8 @@ public final class HybridClock {
      */
     public CompletableFuture<Void> close() {
         closed = true;
-        if (renewal != null) {
-            renewal.cancel();
-        }
+        renewal.stop();
         return loop.time().isKnown() ? store(now()) : CompletableFuture.completedFuture(null);
-    }
-
-    private void renewRegularly() {
-        if (!closed) {
-            renewal = loop.schedule(ahead().dividedBy(3), this::renewRegularly);
-            reserve();
-        }
     }
 
     private Duration ahead() {

@@ -108,13 +108,10 @@ public final class AntiEntropy implements PausableJob {
                     // A node that cannot read the view asks every member.
                     informedView = stored == null ? null : stored.orElse(null);
                     started = true;
-                    tick();
+                    loop.jobs()
+                            .every("anti-entropy-dispatch", CHECK_EVERY, this::advance)
+                            .start();
                 });
-    }
-
-    private void tick() {
-        advance();
-        loop.schedule(CHECK_EVERY, this::tick);
     }
 
     /** Epoch of the view in which this node knows the references of the owners before it, else 0. Thread-safe. */

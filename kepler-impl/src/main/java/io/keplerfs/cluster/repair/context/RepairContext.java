@@ -25,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Groups the parts of a node that its repair jobs share.
@@ -49,7 +47,6 @@ public record RepairContext(
         Bandwidth bandwidth,
         RetentionTimes retention,
         Supplier<UploadNeedCheck> needCheck) {
-    private static final Logger log = LoggerFactory.getLogger(RepairContext.class);
 
     public NodeId self() {
         return rpc.self();
@@ -103,13 +100,8 @@ public record RepairContext(
         return shares;
     }
 
-    /** Runs a step on the loop again and again. It completes with the pause before the next one. */
-    public void repeat(String what, Supplier<CompletableFuture<Duration>> step) {
-        loop.when(step.get(), (pause, failure) -> {
-            if (failure != null) {
-                log.debug("{} failed and will be retried: {}", what, failure.toString());
-            }
-            loop.schedule(pause == null ? retention.checkEvery() : pause, () -> repeat(what, step));
-        });
+    /** Starts a job whose steps complete with the pause before the next one. */
+    public void repeat(String name, Supplier<CompletableFuture<Duration>> step) {
+        loop.jobs().selfPaced(name, failures -> retention.checkEvery(), step).start();
     }
 }

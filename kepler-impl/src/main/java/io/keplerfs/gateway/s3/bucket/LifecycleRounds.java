@@ -1,5 +1,7 @@
 package io.keplerfs.gateway.s3.bucket;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.google.common.primitives.Longs;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -10,15 +12,16 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.base.async.Termination;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -52,8 +55,10 @@ public final class LifecycleRounds implements AutoCloseable {
     private final Supplier<LifecycleTime> clock;
     private final Duration day;
     private final Duration round;
-    private final ScheduledExecutorService walker;
+    private final ExecutorService walker;
     private final ThreadPoolExecutor removers;
+    /** Confined to the walker. */
+    private int failedSteps;
 
     /** @param day how long a day of the rules lasts */
     public LifecycleRounds(KeplerCluster cluster, Supplier<LifecycleTime> clock, Duration day, ThreadFactory threads) {
@@ -61,19 +66,23 @@ public final class LifecycleRounds implements AutoCloseable {
         this.clock = clock;
         this.day = day;
         this.round = day.dividedBy(ROUNDS_PER_DAY);
-        this.walker = new ScheduledThreadPoolExecutor(1, threads);
+        this.walker = Scheduler.threadForBlockingJob(threads);
         this.removers =
                 new ThreadPoolExecutor(REMOVERS, REMOVERS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), threads);
         removers.allowCoreThreadTimeOut(true);
     }
 
     /** @param withNote finds the buckets that have the first note, each with its value of the second */
-    public void start(BiFunction<String, String, CompletableFuture<Map<String, String>>> withNote) {
-        long pauseMillis = Times.min(round, LONGEST_PAUSE).toMillis();
-        walker.scheduleWithFixedDelay(() -> walkDueBuckets(withNote), pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);
+    public void start(Loop loop, BiFunction<String, String, CompletableFuture<Map<String, String>>> withNote) {
+        Duration pause = Times.min(round, LONGEST_PAUSE);
+        Scheduler.Job job = loop.jobs()
+                .withPause(
+                        "lifecycle", pause, () -> CompletableFuture.runAsync(() -> walkDueBuckets(withNote), walker));
+        loop.execute(() -> job.startAfter(pause));
     }
 
     private void walkDueBuckets(BiFunction<String, String, CompletableFuture<Map<String, String>>> withNote) {
+        failedSteps = 0;
         attempt(
                 "all buckets",
                 () -> Waiting.forResult(withNote.apply(BucketDocument.LIFECYCLE.note, LAST_ROUND)).entrySet().stream()
@@ -81,6 +90,7 @@ public final class LifecycleRounds implements AutoCloseable {
                         .filter(bucket -> isTime(bucket.getValue()))
                         .map(Map.Entry::getKey)
                         .forEach(name -> attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)))));
+        checkState(failedSteps == 0, "the rules of some buckets wait for the next round");
     }
 
     /** Returns when the walk has ended. */
@@ -122,6 +132,7 @@ public final class LifecycleRounds implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (KeplerException | RuntimeException failure) {
             if (!walker.isShutdown()) {
+                failedSteps++;
                 log.warn("the lifecycle rules of {} wait for the next round", subject, failure);
             }
         }
