@@ -25,8 +25,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -57,6 +61,9 @@ public final class NodeCommand implements Callable<Integer> {
      * Long enough for three JVMs that start together on a busy machine. After it the node prints why it is not ready.
      */
     private static final Duration READY_NOTE_AFTER = Duration.ofSeconds(30);
+
+    /** A start that hangs, as on a dead disk, must not make the process ignore SIGTERM. */
+    private static final Duration LONGEST_START = Duration.ofMinutes(1);
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -131,8 +138,11 @@ public final class NodeCommand implements Callable<Integer> {
     private void run(NodeSettings settings, Output output) throws IOException {
         SystemText.requireReachable(settings.options().dataDirectory().toString());
         CountDownLatch stopped = new CountDownLatch(1);
+        CompletableFuture<KeplerNode> starting = new CompletableFuture<>();
+        Runnable stop = () -> closeAtShutdown(starting, settings.stopDelay(), stopped, output);
+        Runtime.getRuntime().addShutdownHook(new Thread(stop, "kepler-shutdown"));
         try (KeplerNode node = environment.starter().start(settings.options())) {
-            closeAtShutdown(node, settings.stopDelay(), stopped, output);
+            starting.complete(node);
             Path data = settings.options().dataDirectory().toAbsolutePath().normalize();
             if (output.json() || !output.quiet()) {
                 output.result(() -> greeting(node, data, settings.options()), () -> started(node, data));
@@ -153,28 +163,31 @@ public final class NodeCommand implements Callable<Integer> {
             stopped.await();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
+        } finally {
+            starting.cancel(false);
         }
     }
 
     /**
      * Closes the node some time after SIGTERM, but at once if it has stopped for another reason. The library itself has no shutdown
-     * hook.
+     * hook. A node that is still starting gets no traffic, so it is closed as soon as it has started.
      */
-    private static void closeAtShutdown(KeplerNode node, Duration delay, CountDownLatch stopped, Output output) {
-        Runnable close = () -> {
-            try {
-                if (!delay.isZero() && stopped.getCount() > 0) {
-                    NodeAdmin.of(node).announceStop();
-                    output.note("stops in " + delay.toSeconds() + " s, and is not ready meanwhile");
-                    stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS);
-                }
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-            } finally {
-                node.close();
+    private static void closeAtShutdown(
+            CompletableFuture<KeplerNode> starting, Duration delay, CountDownLatch stopped, Output output) {
+        boolean hasServed = starting.isDone();
+        try (KeplerNode node = starting.get(LONGEST_START.toSeconds(), TimeUnit.SECONDS)) {
+            if (hasServed && !delay.isZero() && stopped.getCount() > 0) {
+                NodeAdmin.of(node).announceStop();
+                output.note("stops in " + delay.toSeconds() + " s, and is not ready meanwhile");
+                stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS);
             }
-        };
-        Runtime.getRuntime().addShutdownHook(new Thread(close, "kepler-shutdown"));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (TimeoutException hangs) {
+            output.note("stops without closing, because the start has not ended. The next start recovers");
+        } catch (CancellationException | ExecutionException failed) {
+            // A start that fails closes what it has opened.
+        }
     }
 
     private static void stopAtEndOf(InputStream in, CountDownLatch stopped) {
