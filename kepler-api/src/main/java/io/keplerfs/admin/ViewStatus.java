@@ -3,6 +3,8 @@ package io.keplerfs.admin;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.values.NodeId;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The newest view: which nodes own data, and how far a change of ownership is.
@@ -74,4 +76,12 @@ public record ViewStatus(
      *     is not draining, or did not answer
      */
     public record Member(NodeId id, String label, String zone, int weight, State state, long leftToHandOver) {}
+
+    /** Names the nodes for people, separated by commas: by label, or by id if one is not in the view. */
+    public String labels(List<NodeId> nodes) {
+        Map<NodeId, String> labels = members.stream().collect(Collectors.toMap(Member::id, Member::label));
+        return nodes.stream()
+                .map(node -> labels.getOrDefault(node, node.toString()))
+                .collect(Collectors.joining(", "));
+    }
 }

@@ -56,6 +56,7 @@ import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -198,17 +199,37 @@ public final class Kepler implements Runnable {
                 .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
                 .setExpandAtFiles(false) // a name may begin with @
                 .setExecutionStrategy(parsed -> runAndCheckOutput(parsed, environment))
-                .setExecutionExceptionHandler(errors)
-                .setParameterExceptionHandler(errors)
+                .setExecutionExceptionHandler((failure, called, parsed) ->
+                        errors.handleExecutionException(failure, commandOf(called), parsed))
+                .setParameterExceptionHandler((failure, words) -> reportUsage(errors, failure, words))
                 .setUsageHelpWidth(HELP_WIDTH)
                 .setUsageHelpLongOptionsMaxWidth(34);
+    }
+
+    /** An action reports through its command, which has the common options and knows what has changed. */
+    private static CommandLine commandOf(CommandLine called) {
+        return called.getCommand() instanceof Method ? called.getParent() : called;
+    }
+
+    /** Scripts get the wrong use of an action as JSON, if they ask for that. */
+    private static int reportUsage(ErrorReport errors, ParameterException failure, String[] words) {
+        CommandLine command = commandOf(failure.getCommandLine());
+        OptionSpec json = command.getCommandSpec().findOption("--json");
+        if (json == null
+                || command.getSubcommands().isEmpty()
+                || !List.of(words).contains("--json")) {
+            return errors.handleParseException(failure, words);
+        }
+        json.setValue(true);
+        return errors.handleExecutionException(
+                new IllegalArgumentException(failure.getMessage(), failure), command, command.getParseResult());
     }
 
     /** No command succeeds with output that is lost, and neither does its help. */
     private static int runAndCheckOutput(ParseResult parsed, CommandEnvironment environment) {
         int code = new CommandLine.RunLast().execute(parsed);
         List<CommandLine> called = parsed.asCommandLineList();
-        CommandLine command = called.get(called.size() - 1);
+        CommandLine command = commandOf(called.get(called.size() - 1));
         command.getOut().flush();
         try {
             StandardOutput.requireWritten(environment.out());
@@ -228,20 +249,24 @@ public final class Kepler implements Runnable {
         kepler.getCommandSpec().mixinStandardHelpOptions(true);
         kepler.getCommandSpec().usageMessage().commandListHeading("");
         kepler.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new CommandGroups());
-        kepler.getSubcommands()
-                .values()
-                .forEach(command -> withHelp(command.getCommandSpec())
-                        .usageMessage()
-                        .parameterListHeading("%nArguments:%n")
-                        .optionListHeading("%nOptions:%n"));
+        kepler.getSubcommands().values().forEach(command -> addHelp(command.getCommandSpec()));
     }
 
     /** Only kepler itself has the standard --version. For a command, that is the version of a file. */
-    private static CommandSpec withHelp(CommandSpec command) {
-        return command.addOption(OptionSpec.builder("-h", "--help")
+    private static void addHelp(CommandSpec command) {
+        command.addOption(OptionSpec.builder("-h", "--help")
                 .usageHelp(true)
                 .description("Show this help message and exit.")
                 .build());
+        command.usageMessage().parameterListHeading("%nArguments:%n").optionListHeading("%nOptions:%n");
+        if (!command.subcommands().isEmpty()) {
+            command.preprocessor(new ActionFirst());
+            command.usageMessage()
+                    .synopsisSubcommandLabel("[ACTION]")
+                    .commandListHeading(
+                            "%nActions, each with its own --help (default: " + ActionFirst.defaultOf(command) + "):%n");
+            command.subcommands().values().stream().distinct().forEach(action -> addHelp(action.getCommandSpec()));
+        }
     }
 
     /**

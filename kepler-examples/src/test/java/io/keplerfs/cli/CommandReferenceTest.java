@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Generates docs/reference/cli.md from the help of the commands. */
 class CommandReferenceTest {
@@ -48,10 +49,32 @@ class CommandReferenceTest {
     }
 
     private static String section(CommandLine command) {
-        String help = command.getUsageMessage(Ansi.OFF)
+        return "\n## kepler " + command.getCommandName() + "\n" + help(command)
+                + command.getSubcommands().values().stream()
+                        .distinct()
+                        .map(CommandReferenceTest::action)
+                        .collect(Collectors.joining());
+    }
+
+    /** Leaves out what the help of the command has said. */
+    private static String action(CommandLine action) {
+        CommandSpec spec = action.getCommandSpec();
+        CommandSpec own = CommandSpec.create().name(spec.qualifiedName());
+        spec.options().stream()
+                .filter(option -> !option.inherited() && !option.usageHelp())
+                .forEach(own::addOption);
+        spec.positionalParameters().forEach(own::addPositional);
+        return own.args().stream().allMatch(argument -> argument.hidden())
+                ? ""
+                : help(new CommandLine(own)
+                        .setUsageHelpWidth(action.getUsageHelpWidth())
+                        .setUsageHelpLongOptionsMaxWidth(action.getUsageHelpLongOptionsMaxWidth()));
+    }
+
+    private static String help(CommandLine command) {
+        return command.getUsageMessage(Ansi.OFF)
                 .lines()
                 .map(String::stripTrailing)
-                .collect(Collectors.joining("\n"));
-        return "\n## kepler " + command.getCommandName() + "\n```text\n" + help + "\n```\n";
+                .collect(Collectors.joining("\n", "```text\n", "\n```\n"));
     }
 }

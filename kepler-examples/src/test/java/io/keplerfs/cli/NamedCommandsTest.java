@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Every {@code kepler} command that a message of the main code names has a real name, action and options. It may lack arguments. */
@@ -49,7 +48,15 @@ class NamedCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"mend", "mirror mend a b", "drain a --undo", "evict a b"})
+    @ValueSource(
+            strings = {
+                "mend",
+                "mirror mend a b",
+                "mirror add a b --undo",
+                "mirror add a b --force",
+                "drain a --undo",
+                "evict a b"
+            })
     void aWrongCommandIsNoticed(String command) {
         assertThat(problem(Terminal.model(), command)).isPresent();
     }
@@ -78,17 +85,23 @@ class NamedCommandsTest {
         if (command == null) {
             return name.matches("[A-Z]+") ? Optional.empty() : Optional.of(line + ": no such command");
         }
-        for (PositionalParamSpec first : command.getCommandSpec().positionalParameters()) {
-            boolean isAction = first.index().min() == 0 && first.paramLabel().matches("[a-z-]+(\\|[a-z-]+)+");
-            if (isAction && !words.isEmpty() && !words.get(0).matches(first.paramLabel() + "|-.*|" + VALUE)) {
-                return Optional.of(line + ": no such action");
-            }
+        if (!command.getSubcommands().isEmpty() && words.indexOf(VALUE) == 0) {
+            return Optional.empty();
         }
         command.getCommandSpec().parser().collectErrors(true);
-        CommandLine.ParseResult parsed = kepler.parseArgs(line.strip().split(" +"));
-        return parsed.subcommand().errors().stream()
-                .filter(UnmatchedArgumentException.class::isInstance)
-                .map(error -> line + ": " + error.getMessage())
-                .findFirst();
+        command.getSubcommands()
+                .values()
+                .forEach(action -> action.getCommandSpec().parser().collectErrors(true));
+        CommandLine.ParseResult parsed;
+        try {
+            parsed = kepler.parseArgs(line.strip().split(" +")).subcommand();
+        } catch (CommandLine.ParameterException wrongAction) {
+            return Optional.of(line + ": " + wrongAction.getMessage());
+        }
+        return (parsed.hasSubcommand() ? parsed.subcommand() : parsed)
+                .errors().stream()
+                        .filter(UnmatchedArgumentException.class::isInstance)
+                        .map(error -> line + ": " + error.getMessage())
+                        .findFirst();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Released;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -35,13 +36,21 @@ class ReleasedCommandLineTest {
             words(parameter).forEach(action -> names.add(path + " " + action));
         }
         for (OptionSpec option : spec.options()) {
+            if (option.inherited() || (option.usageHelp() && command.getCommand() instanceof Method)) {
+                continue; // recorded for the command
+            }
             for (String flag : option.names()) {
                 names.add(path + " " + flag + (option.arity().min() > 0 ? " VALUE" : ""));
                 words(option).forEach(word -> names.add(path + " " + flag + " " + word));
             }
         }
         spec.negatedOptionsMap().keySet().forEach(flag -> names.add(path + " " + flag));
-        command.getSubcommands().forEach((name, child) -> collect(path + " " + name, child, names));
+        command.getSubcommands().forEach((name, child) -> {
+            collect(path + " " + name, child, names);
+            if (spec.parent() != null) {
+                collect(path, child, names); // the flags of an action may come before it
+            }
+        });
     }
 
     /** The values that an argument allows, from its enum or from a label such as {@code list|new}. */

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** Runs commands against a {@link FakeCluster}. */
@@ -110,7 +111,8 @@ public final class Terminal {
     /** The commands with an argument whose label or type says that it names a bucket or a file in one. */
     public static List<String> commandsThatNameBuckets() {
         return model().getSubcommands().values().stream()
-                .filter(command -> command.getCommandSpec().positionalParameters().stream()
+                .filter(command -> Stream.concat(Stream.of(command), command.getSubcommands().values().stream())
+                        .flatMap(one -> one.getCommandSpec().positionalParameters().stream())
                         .anyMatch(argument ->
                                 argument.paramLabel().contains("BUCKET") || argument.type() == FilePath.class))
                 .map(command -> command.getCommandName())

@@ -2,35 +2,26 @@ package io.keplerfs.cli.admin;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
-import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.admin.Right;
-import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.cli.commands.BucketsCommand;
-import io.keplerfs.cli.commands.ClientCommand;
-import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
-import io.keplerfs.text.BucketAndKey;
-import io.keplerfs.text.TimeText;
-import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -51,133 +42,77 @@ import picocli.CommandLine.Parameters;
             "  kepler access remove ID",
             "  kepler access import ID --read photos < secret.txt       keep an id and a secret that clients have"
         })
-public final class AccessCommand extends ClientCommand {
+public final class AccessCommand extends ClusterCommand {
     private static final Gson GSON = new Gson();
-    private static final List<String> ACTIONS = List.of("list", "new", "change", "remove", "import");
-
-    @Parameters(
-            index = "0",
-            paramLabel = "list|new|change|remove|import",
-            defaultValue = "list",
-            converter = Conversions.Keyword.class,
-            description = "Default: list.")
-    private String action = "list";
-
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "NAME|ID",
-            description = "The name of a new key, else the id.")
-    private String subject = "";
-
-    @Option(names = "--read", paramLabel = "BUCKETS", description = "The key may read and list files there.")
-    private List<String> read = new ArrayList<>();
-
-    @Option(names = "--write", paramLabel = "BUCKETS", description = "The key may write and delete files there.")
-    private List<String> write = new ArrayList<>();
-
-    @Option(
-            names = {"--buckets", "--create"},
-            paramLabel = "BUCKETS",
-            description = "The key may create and delete these buckets.")
-    private List<String> buckets = new ArrayList<>();
-
-    @Option(
-            names = "--operate",
-            negatable = true,
-            description = "The key may change keys, secrets, members and repair, and so give itself any permission.")
-    private @Nullable Boolean operate;
-
-    @Option(
-            names = "--expires",
-            paramLabel = "WHEN",
-            description = "A time from now such as 90d, a date such as 2030-01-31T12:00:00Z, or never.")
-    private Optional<String> expires = Optional.empty();
-
-    @Option(names = "--name", paramLabel = "NAME", description = "The name, for change and import.")
-    private Optional<String> name = Optional.empty();
-
-    @Option(
-            names = "--user-id",
-            paramLabel = "ID",
-            description =
-                    "The user as which the key acts over S3, with all that the user owns. Default: the id of the key.")
-    private Optional<String> userId = Optional.empty();
-
-    @Option(names = "--display-name", paramLabel = "NAME", description = "The name that S3 shows for the user.")
-    private Optional<String> displayName = Optional.empty();
-
-    @Option(names = "--email", paramLabel = "ADDRESS", description = "The address by which ACLs may name the user.")
-    private Optional<String> email = Optional.empty();
-
-    @Option(names = "--disable", description = "Refuse the key until it is enabled again.")
-    private boolean disable;
-
-    @Option(names = "--enable", description = "Accept a disabled key again.")
-    private boolean enable;
 
     public AccessCommand(CommandEnvironment environment) {
         super(environment);
     }
 
-    @Override
-    public void check() {
-        require(
-                !action.equals("new") || userId.isPresent() || !namesUser(),
-                "needs --user-id beside --display-name or --email");
-        boolean hasOptions = !options(Optional.empty()).equals(AccessKeyOptions.unchanged());
-        require(ACTIONS.contains(action), "is no action. Allowed are " + String.join(", ", ACTIONS));
-        require(
-                expires.map(AccessCommand::end).orElse(AccessKeyOptions.NEVER).isAfter(Instant.now()),
-                "needs a time in the future for --expires");
-        require(!(enable && disable), "takes --enable or --disable, not both");
-        switch (action) {
-            case "list" -> require(subject.isEmpty() && !hasOptions, "takes no key and no rights");
-            case "new" ->
-                require(!subject.isEmpty() && name.isEmpty(), "needs one name, as in 'kepler access new app'");
-            case "change" -> require(!subject.isEmpty() && hasOptions, "needs the id of a key, and what to change");
-            case "remove" ->
-                require(
-                        !subject.isEmpty() && !hasOptions,
-                        "needs the id of a key and nothing else. 'change' takes single rights away");
-            default -> require(!subject.isEmpty(), "needs the id of the key");
-        }
+    @Command(name = "list", description = "Shows all keys, without their secrets.")
+    int list() throws IOException {
+        return withKeys(keys -> show(keys.list(), output()));
     }
 
-    private void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException("'" + action + "' " + otherwise);
-        }
+    @Command(name = "new", description = "Prints a new key, which is shown only once.")
+    int newKey(
+            @Parameters(paramLabel = "NAME", description = "The name of the key.") String name,
+            @Mixin AccessKeyFlags flags)
+            throws IOException {
+        AccessKeyOptions options = flags.options("", Optional.of(name), Optional.empty());
+        return withKeys(keys -> create(keys, options, output()));
     }
 
-    @Override
-    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        AccessKeys keys = ClusterAdmin.of(cluster).accessKeys();
-        boolean open =
-                namesOneNode() && NodeMaintenance.of(cluster).keys().list().isEmpty();
-        switch (action) {
-            case "new" -> create(keys, output);
-            case "import" ->
-                show(List.of(keys.importKey(subject, environment().readSecret(), options(Optional.empty()))), output);
-            case "change" -> show(List.of(keys.change(subject, options(Optional.of(keys.get(subject))))), output);
-            case "remove" -> {
-                keys.remove(subject);
-                output.result(
-                        () -> "removed " + subject + ". All nodes refuse it within 5 s",
-                        () -> BucketsCommand.named("removed", subject));
+    @Command(name = "import", description = "Keeps an id that clients have, with the secret on standard input.")
+    int importKey(
+            @Parameters(paramLabel = "ID", description = "The id of the key.") String id,
+            @Option(names = "--name", paramLabel = "NAME", description = "The name of the key.") Optional<String> name,
+            @Mixin AccessKeyFlags flags)
+            throws IOException {
+        AccessKeyOptions options = flags.options(id, name, Optional.empty());
+        return withKeys(keys -> show(List.of(keys.importKey(id, environment().readSecret(), options)), output()));
+    }
+
+    @Command(name = "change", description = "Replaces what the options name, and keeps the rest.")
+    int change(
+            @Parameters(paramLabel = "ID", description = "The id of the key.") String id,
+            @Option(names = "--name", paramLabel = "NAME", description = "The name of the key.") Optional<String> name,
+            @Mixin AccessKeyFlags flags)
+            throws IOException {
+        require(!flags.options(id, name, Optional.empty()).equals(AccessKeyOptions.unchanged()), "say what to change");
+        return withKeys(keys ->
+                show(List.of(keys.change(id, flags.options(id, name, Optional.of(keys.get(id))))), output()));
+    }
+
+    @Command(name = "remove", description = "Removes a key. 'change' takes single rights away.")
+    int remove(@Parameters(paramLabel = "ID", description = "The id of the key.") String id) throws IOException {
+        return withKeys(keys -> {
+            keys.remove(id);
+            output().result(
+                            () -> "removed " + id + ". All nodes refuse it within 5 s",
+                            () -> BucketsCommand.named("removed", id));
+        });
+    }
+
+    private interface KeysCall {
+        void run(AccessKeys keys) throws IOException;
+    }
+
+    private int withKeys(KeysCall call) throws IOException {
+        return connected(cluster -> {
+            boolean open =
+                    namesOneNode() && NodeMaintenance.of(cluster).keys().list().isEmpty();
+            call.run(ClusterAdmin.of(cluster).accessKeys());
+            if (open) {
+                output().note(
+                                "This cluster has no secret, so every caller of the HTTP API may read and write without a key.");
             }
-            default -> show(keys.list(), output);
-        }
-        if (open) {
-            output.note(
-                    "This cluster has no secret, so every caller of the HTTP API may read and write without a key.");
-        }
-        return ExitCode.OK;
+        });
     }
 
     /** Nobody can ask for the secret later, so a key whose secret is lost is of no use. */
-    private void create(AccessKeys keys, Output output) throws IOException {
-        AccessKeys.Created created = keys.create(options(Optional.empty()));
+    private static void create(AccessKeys keys, AccessKeyOptions options, Output output) throws IOException {
+        AccessKeys.Created created = keys.create(options);
         showSecret(created, output);
         if (!output.hasLostResults()) {
             return;
@@ -193,52 +128,6 @@ public final class AccessCommand extends ClientCommand {
                     stays);
         }
         throw new IOException(lost + ". The key is removed again");
-    }
-
-    private AccessKeyOptions options(Optional<AccessKey> before) {
-        return new AccessKeyOptions(
-                action.equals("new") && !subject.isEmpty() ? Optional.of(subject) : name,
-                rights(before.map(AccessKey::rights).orElse(Rights.NONE)),
-                expires.map(AccessCommand::end),
-                disable || enable ? Optional.of(disable) : Optional.empty(),
-                namesUser() ? Optional.of(user(before)) : Optional.empty());
-    }
-
-    private boolean namesUser() {
-        return userId.isPresent() || displayName.isPresent() || email.isPresent();
-    }
-
-    /** A key that keeps its user also keeps the parts that the command does not name. */
-    private User user(Optional<AccessKey> before) {
-        User base = before.map(AccessKey::user)
-                .filter(user -> userId.map(user.id()::equals).orElse(true))
-                .orElseGet(() -> User.of(userId.orElse(subject)));
-        return new User(
-                base.id(),
-                displayName.orElse(base.displayName()),
-                email.or(base::email).filter(address -> !address.isEmpty()));
-    }
-
-    /** Empty if the command names no right. */
-    private Optional<Rights> rights(Rights before) {
-        List<String> operated = operate == null ? List.of() : List.of(operate ? Rights.EVERY_BUCKET : "");
-        Map<Right, List<String>> named =
-                Map.of(Right.READ, read, Right.WRITE, write, Right.BUCKETS, buckets, Right.OPERATE, operated);
-        List<Rights.Grant> grants = new ArrayList<>();
-        named.forEach((right, values) -> (values.isEmpty() ? before.patterns(right) : values)
-                .stream()
-                        .flatMap(value -> Words.list(value).stream())
-                        .map(BucketAndKey::bucketOnly)
-                        .forEach(pattern -> grants.add(new Rights.Grant(right, pattern))));
-        return named.values().stream().allMatch(List::isEmpty) ? Optional.empty() : Optional.of(new Rights(grants));
-    }
-
-    private static Instant end(String when) {
-        return Words.keyword(when).equals("never")
-                ? AccessKeyOptions.NEVER
-                : Words.named(
-                        "--expires is '" + when + "'. Write it as 12h, 90d, 2030-01-31T12:00:00Z or never",
-                        () -> TimeText.instant(when, Instant.now()));
     }
 
     /** Only the key goes to standard output, so that a script can keep it. */

@@ -5,12 +5,11 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.cli.commands.BucketsCommand;
-import io.keplerfs.cli.commands.ClientCommand;
-import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
-import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
+import io.keplerfs.text.Words;
 import io.keplerfs.values.Secrets;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -35,75 +34,81 @@ import picocli.CommandLine.Parameters;
             "  kepler keys remove 91d04be7        reject the old secret. Call with the new one from here on",
             "  kepler keys list                   show fingerprints (secrets are never shown)"
         })
-public final class KeysCommand extends ClientCommand {
-
-    @Parameters(
-            index = "0",
-            paramLabel = "list|new|add|use|remove",
-            defaultValue = "list",
-            converter = Conversions.Keyword.class,
-            description = "Default: list.")
-    private String action = "list";
-
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "FINGERPRINT",
-            converter = Conversions.Keyword.class,
-            description = "Fingerprint of the secret to use or remove.")
-    private String fingerprint = "";
+public final class KeysCommand extends ClusterCommand {
 
     public KeysCommand(CommandEnvironment environment) {
         super(environment);
     }
 
-    /** Making a secret needs neither a node nor a key. */
-    @Override
-    public Integer call() throws IOException {
-        if (!action.equals("new")) {
-            return super.call();
-        }
-        check();
+    @Command(name = "list", description = "Shows the fingerprints of the secrets.")
+    int list(@Parameters(hidden = true, arity = "0..1", defaultValue = "") String surplus) throws IOException {
+        refuse(surplus);
+        return connected(cluster -> show(keys(cluster).list()));
+    }
+
+    @Command(name = "new", description = "Makes a secret, which needs neither a node nor a key.")
+    int create(@Parameters(hidden = true, arity = "0..1", defaultValue = "") String surplus) {
+        refuse(surplus);
         String secret = Secrets.random(new SecureRandom());
         output().result(() -> secret, () -> BucketsCommand.named("secret", secret));
         return ExitCode.OK.code();
     }
 
-    @Override
-    public void check() {
-        if (!List.of("list", "new", "add", "use", "remove").contains(action)) {
-            throw new IllegalArgumentException("the action must be list, new, add, use or remove");
-        }
-        boolean named = action.equals("use") || action.equals("remove");
-        if (named ? !fingerprint.matches("[0-9a-f]{8}") : !fingerprint.isEmpty()) {
-            throw new IllegalArgumentException(
-                    named
-                            ? "'" + fingerprint
-                                    + "' is no fingerprint. Take the eight hexadecimal digits from 'kepler keys list'"
-                            : "'kepler keys " + action
-                                    + "' takes no argument. A secret is not given on the command line, where other "
-                                    + "users see it. Keys of clients come from 'kepler access new NAME'");
-        }
+    @Command(name = "add", description = "Accepts the secret in the first line of standard input.")
+    int add(@Parameters(hidden = true, arity = "0..1", defaultValue = "") String surplus) throws IOException {
+        refuse(surplus);
+        return connected(cluster -> {
+            keys(cluster).add(environment().readSecret());
+            output().changes().add("added the secret");
+            show(keys(cluster).list());
+        });
     }
 
-    @Override
-    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        ClusterKeys keys = NodeMaintenance.of(cluster).keys();
-        if (action.equals("add")) {
-            keys.add(environment().readSecret());
-            output.changes().add("added the secret");
-        } else if (action.equals("use")) {
-            keys.use(fingerprint);
-            output.changes().add("put secret " + fingerprint + " to use");
-        }
-        // The list comes before a removal, which may end the root key of this command.
-        List<ClusterKeys.Key> known = new ArrayList<>(keys.list());
-        if (action.equals("remove")) {
-            keys.remove(fingerprint);
+    @Command(name = "use", description = "Uses a secret that all nodes accept.")
+    int use(@Parameters(paramLabel = "FINGERPRINT", description = "As 'kepler keys list' shows it.") String word)
+            throws IOException {
+        String fingerprint = fingerprint(word);
+        return connected(cluster -> {
+            keys(cluster).use(fingerprint);
+            output().changes().add("put secret " + fingerprint + " to use");
+            show(keys(cluster).list());
+        });
+    }
+
+    @Command(name = "remove", description = "Rejects a secret from now on.")
+    int remove(@Parameters(paramLabel = "FINGERPRINT", description = "As 'kepler keys list' shows it.") String word)
+            throws IOException {
+        String fingerprint = fingerprint(word);
+        return connected(cluster -> {
+            // The list comes before the removal, which may end the root key of this command.
+            List<ClusterKeys.Key> known = new ArrayList<>(keys(cluster).list());
+            keys(cluster).remove(fingerprint);
             known.removeIf(key -> key.fingerprint().equals(fingerprint));
-        }
-        output.result(() -> text(known), () -> new Gson().toJsonTree(Map.of("keys", known)));
-        return ExitCode.OK;
+            show(known);
+        });
+    }
+
+    /** The error of picocli would repeat the argument. */
+    private static void refuse(String surplus) {
+        require(
+                surplus.isBlank(),
+                "this action takes no argument. A secret is not given on the command line, where other "
+                        + "users see it. Keys of clients come from 'kepler access new NAME'");
+    }
+
+    private static String fingerprint(String word) {
+        require(
+                Words.keyword(word).matches("[0-9a-f]{8}"),
+                "'" + word + "' is no fingerprint. Take the eight hexadecimal digits from 'kepler keys list'");
+        return Words.keyword(word);
+    }
+
+    private static ClusterKeys keys(KeplerCluster cluster) {
+        return NodeMaintenance.of(cluster).keys();
+    }
+
+    private void show(List<ClusterKeys.Key> known) {
+        output().result(() -> text(known), () -> new Gson().toJsonTree(Map.of("keys", known)));
     }
 
     private static String text(List<ClusterKeys.Key> keys) {

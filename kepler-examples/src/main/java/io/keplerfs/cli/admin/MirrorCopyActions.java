@@ -1,12 +1,13 @@
 package io.keplerfs.cli.admin;
 
+import static io.keplerfs.cli.admin.FollowerCommand.names;
+
 import com.google.gson.JsonObject;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -21,10 +22,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,47 +31,8 @@ import picocli.CommandLine.Option;
 
 /** The actions of {@code kepler mirror} that talk to the target themselves: verify, adopt and restore. */
 final class MirrorCopyActions {
-    static final List<String> ACTIONS = List.of("verify", "adopt", "restore");
-
     /** More lines would push the summary off the screen. */
     private static final int MOST_LINES = 100;
-
-    @Option(
-            names = "--targets",
-            paramLabel = "FILE",
-            description = "For verify, adopt and restore: the file of targets. Default: TARGETS_FILE.")
-    private Optional<Path> file = Optional.empty();
-
-    @Option(names = "--bytes", description = "For verify: also read each copy, and check its SHA-256.")
-    private boolean bytes;
-
-    @Option(names = "--force", description = "For adopt: let the mirror delete or replace what only the target has.")
-    private boolean force;
-
-    @Option(
-            names = "--to",
-            paramLabel = "TIME",
-            description = "For restore: take what the target had then, such as 2026-03-01T12:00Z or '2h ago'.")
-    private Optional<String> to = Optional.empty();
-
-    @Option(
-            names = "--overwrite",
-            description =
-                    "For restore: also replace files that are newer than their copies, and accept the copy of another bucket.")
-    private boolean overwrite;
-
-    @Option(
-            names = "--target-bucket",
-            paramLabel = "BUCKET",
-            description = "For restore: the bucket at the target. Default: the target's field 'bucket', else BUCKET.")
-    private Optional<String> targetBucket = Optional.empty();
-
-    @Option(
-            names = "--max-age",
-            paramLabel = "TIME",
-            description =
-                    "For restore: fail if the backup lacks more than this much of the latest changes, such as 24h.")
-    private Optional<String> maxAge = Optional.empty();
 
     private long lines;
 
@@ -85,75 +45,108 @@ final class MirrorCopyActions {
     /** The target of the call, once the node has answered. */
     private Optional<Target> called = Optional.empty();
 
-    /** Refuses the flags of other actions. */
-    void checkFlags(String action) {
-        requireAction(action, bytes, "--bytes", "verify");
-        requireAction(action, force, "--force", "adopt");
-        requireAction(action, to.isPresent(), "--to", "restore");
-        requireAction(action, maxAge.isPresent(), "--max-age", "restore");
-        requireAction(action, overwrite, "--overwrite", "restore");
-        requireAction(action, targetBucket.isPresent(), "--target-bucket", "restore");
-        if (file.isPresent() && !ACTIONS.contains(action)) {
-            throw new IllegalArgumentException(
-                    "--targets is only for verify, adopt and restore. Nodes read TARGETS_FILE");
+    static final class TargetsFlag {
+        @Option(names = "--targets", paramLabel = "FILE", description = "The file of targets. Default: TARGETS_FILE.")
+        private Optional<Path> file = Optional.empty();
+
+        Target find(String name, CommandEnvironment environment) {
+            String variable = Settings.TARGETS_FILE.variable();
+            Path path = file.or(() -> Optional.ofNullable(
+                                    environment.variables().get(variable))
+                            .filter(text -> !Words.clean(text).isEmpty())
+                            .map(text -> Words.named(variable, () -> PathText.setting(text))))
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "this command talks to the target itself. Name the file of targets with --targets or "
+                                    + variable));
+            return MirrorCopy.target(path, name);
         }
     }
 
-    private static void requireAction(String action, boolean isGiven, String flag, String needed) {
-        if (isGiven && !action.equals(needed)) {
-            throw new IllegalArgumentException(flag + " is only for 'kepler mirror " + needed + "'");
+    static final class RestoreFlags {
+        @Option(
+                names = "--to",
+                paramLabel = "TIME",
+                description = "Take what the target had then, such as 2026-03-01T12:00Z or '2h ago'.")
+        private Optional<String> to = Optional.empty();
+
+        @Option(
+                names = "--overwrite",
+                description =
+                        "Also replace files that are newer than their copies, and accept the copy of another bucket.")
+        private boolean overwrite;
+
+        @Option(
+                names = "--target-bucket",
+                paramLabel = "BUCKET",
+                description = "The bucket at the target. Default: the target's field 'bucket', else BUCKET.")
+        private Optional<String> targetBucket = Optional.empty();
+
+        @Option(
+                names = "--max-age",
+                paramLabel = "TIME",
+                description = "Fail if the backup lacks more than this much of the latest changes, such as 24h.")
+        private Optional<String> maxAge = Optional.empty();
+
+        private MirrorCopy.RestoreOptions restoreOptions(Output output) {
+            MirrorCopy.RestoreOptions plain =
+                    MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
+            MirrorCopy.RestoreOptions options = maxAge.map(
+                            text -> Words.named("--max-age", () -> plain.withMaxAge(TimeText.duration(text))))
+                    .orElse(plain);
+            Optional<Instant> time =
+                    to.map(text -> Words.named("--to", () -> TimeText.restorePoint(text, Instant.now())));
+            time.ifPresent(then -> output.note("Restoring what the target had at " + then));
+            return time.map(options::withTime).orElse(options);
         }
     }
 
-    private Target target(String name, CommandEnvironment environment) {
-        String variable = Settings.TARGETS_FILE.variable();
-        Path path = file.or(() -> Optional.ofNullable(environment.variables().get(variable))
-                        .filter(text -> !Words.clean(text).isEmpty())
-                        .map(text -> Words.named(variable, () -> PathText.setting(text))))
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "this command talks to the target itself. Name the file of targets with --targets or "
-                                + variable));
-        Target target = MirrorCopy.target(path, name);
-        return targetBucket.map(target::withBucket).orElse(target);
+    void adopt(KeplerCluster cluster, String bucket, Target target, boolean force, Output output) throws IOException {
+        try (MirrorCopy copy = open(cluster, bucket, target)) {
+            copy.adopt(force, finding -> print(finding, output));
+            output.result(
+                    () -> bucket + " has adopted its copy at " + target.name(), () -> names(bucket, target.name()));
+        }
     }
 
-    ExitCode run(String action, KeplerCluster cluster, String bucket, String name, ClientCommand command)
+    int verify(KeplerCluster cluster, String bucket, Target target, boolean bytes, Output output) throws IOException {
+        try (MirrorCopy copy = open(cluster, bucket, target)) {
+            return show(copy.verify(bytes, finding -> print(finding, output)), bucket, target, output);
+        }
+    }
+
+    int restore(KeplerCluster cluster, String bucket, Target named, RestoreFlags flags, Output output)
             throws IOException {
-        Target target = target(name, command.environment());
-        requireAnswer(cluster, bucket);
-        called = Optional.of(target);
-        Output output = command.output();
-        Consumer<MirrorCopy.Finding> listener = finding -> print(finding, output);
-        try (MirrorCopy copy = MirrorCopy.open(cluster, bucket, target)) {
-            if (action.equals("adopt")) {
-                copy.adopt(force, listener);
-                output.result(() -> bucket + " has adopted its copy at " + target.name(), () -> names(bucket, target));
-                return ExitCode.OK;
-            }
-            MirrorCopy.Report report = action.equals("verify")
-                    ? copy.verify(bytes, listener)
-                    : copy.restore(restoreOptions(output), listener);
-            output.result(() -> bucket + "  " + asText(report), () -> asJson(report, names(bucket, target)));
-            if (report.completeAt().isPresent()) {
-                output.note("The backup is as of " + report.completeAt().get().truncatedTo(ChronoUnit.SECONDS));
-            } else if (report.isClean()) {
-                output.note("The backup has no index, so a restore cannot tell whether the target has lost files."
-                        + " A mirror writes one from format level 3 on");
-            }
-            if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
-                output.note("--overwrite replaces the files that were kept");
-            }
-            return report.isClean() ? ExitCode.OK : ExitCode.FAILED;
+        Target target = flags.targetBucket.map(named::withBucket).orElse(named);
+        try (MirrorCopy copy = open(cluster, bucket, target)) {
+            MirrorCopy.Report report = copy.restore(flags.restoreOptions(output), finding -> print(finding, output));
+            return show(report, bucket, target, output);
         }
+    }
+
+    /** Returns the exit code. */
+    private int show(MirrorCopy.Report report, String bucket, Target target, Output output) {
+        output.result(() -> bucket + "  " + asText(report), () -> asJson(report, names(bucket, target.name())));
+        if (report.completeAt().isPresent()) {
+            output.note("The backup is as of " + report.completeAt().get().truncatedTo(ChronoUnit.SECONDS));
+        } else if (report.isClean()) {
+            output.note("The backup has no index, so a restore cannot tell whether the target has lost files."
+                    + " A mirror writes one from format level 3 on");
+        }
+        if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
+            output.note("--overwrite replaces the files that were kept");
+        }
+        return (report.isClean() ? ExitCode.OK : ExitCode.FAILED).code();
     }
 
     /** A wrong address or key of the node fails here, and gets the usual advice. */
-    private static void requireAnswer(KeplerCluster cluster, String bucket) throws IOException {
+    private MirrorCopy open(KeplerCluster cluster, String bucket, Target target) throws IOException {
         try {
             cluster.bucketInfo(bucket);
         } catch (NotFoundException absent) {
             // That is an answer too, and a restore makes the bucket.
         }
+        called = Optional.of(target);
+        return MirrorCopy.open(cluster, bucket, target);
     }
 
     Optional<String> advice(Throwable failure) {
@@ -163,16 +156,6 @@ final class MirrorCopyActions {
                     target -> "The command talks to the node and to target " + target + ". It is safe to repeat it.");
         }
         return failure instanceof NotFoundException ? called.map(target -> "") : Optional.empty();
-    }
-
-    private MirrorCopy.RestoreOptions restoreOptions(Output output) {
-        MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
-        MirrorCopy.RestoreOptions options = maxAge.map(
-                        text -> Words.named("--max-age", () -> plain.withMaxAge(TimeText.duration(text))))
-                .orElse(plain);
-        Optional<Instant> time = to.map(text -> Words.named("--to", () -> TimeText.restorePoint(text, Instant.now())));
-        time.ifPresent(then -> output.note("Restoring what the target had at " + then));
-        return time.map(options::withTime).orElse(options);
     }
 
     private void print(MirrorCopy.Finding finding, Output output) {
@@ -217,13 +200,6 @@ final class MirrorCopyActions {
         }
         json.addProperty("bytes", report.bytes());
         report.completeAt().ifPresent(time -> json.addProperty("completeAt", time.toString()));
-        return json;
-    }
-
-    private static JsonObject names(String bucket, Target target) {
-        JsonObject json = new JsonObject();
-        json.addProperty("bucket", bucket);
-        json.addProperty("target", target.name());
         return json;
     }
 

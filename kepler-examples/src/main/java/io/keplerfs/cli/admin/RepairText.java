@@ -6,17 +6,22 @@ import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.Table;
 import io.keplerfs.values.JobProgress;
-import io.keplerfs.values.NodeId;
+import io.keplerfs.values.RecurringJob;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.TreeMap;
 
 /** Formats the state of repair for people. */
 public final class RepairText {
@@ -39,7 +44,37 @@ public final class RepairText {
                     Amounts.bytes(node.trashBytes()),
                     Amounts.bytes(node.unreferencedBytes()));
         }
-        return nodes + "\n\n" + jobs(report, EnumSet.allOf(RepairJob.class)) + silent(report, view);
+        return nodes + "\n\n" + jobs(report, EnumSet.allOf(RepairJob.class)) + recurring(report) + silent(report, view);
+    }
+
+    /** One row for each job, because a row for each node too would fill many screens. */
+    private static String recurring(RepairReport report) {
+        Map<String, List<RecurringJob>> byName = new TreeMap<>();
+        Map<String, String> failingOn = new HashMap<>();
+        for (RepairStatus node : report.nodes()) {
+            for (RecurringJob job : node.recurringJobs()) {
+                byName.computeIfAbsent(job.name(), first -> new ArrayList<>()).add(job);
+                if (job.consecutiveFailures() > 0) {
+                    failingOn.merge(job.name(), node.label(), (others, label) -> others + ", " + label);
+                }
+            }
+        }
+        Table table = new Table("BACKGROUND JOB", "NODES", "LAST SUCCESS", "FAILURES", "FAILING ON");
+        byName.forEach((name, jobs) -> table.row(
+                name,
+                Integer.toString(jobs.size()),
+                oldestSuccess(jobs),
+                Long.toString(jobs.stream().mapToLong(RecurringJob::failures).sum()),
+                failingOn.getOrDefault(name, "-")));
+        return byName.isEmpty() ? "" : "\n\n" + table;
+    }
+
+    private static String oldestSuccess(List<RecurringJob> jobs) {
+        return Collections.min(
+                        jobs, Comparator.comparing(job -> job.lastSuccess().orElse(Instant.MIN)))
+                .lastSuccess()
+                .map(time -> time.truncatedTo(ChronoUnit.SECONDS).toString())
+                .orElse("-");
     }
 
     /** Formats the progress of these jobs on every node. */
@@ -71,16 +106,7 @@ public final class RepairText {
     }
 
     static String silent(RepairReport report, ViewStatus view) {
-        return report.silent().isEmpty() ? "" : "\nno answer from " + labels(report.silent(), view);
-    }
-
-    /** Names a node by its id if it is not in the view. */
-    static String labels(List<NodeId> nodes, ViewStatus view) {
-        Map<NodeId, String> labels =
-                view.members().stream().collect(Collectors.toMap(ViewStatus.Member::id, ViewStatus.Member::label));
-        return nodes.stream()
-                .map(node -> labels.getOrDefault(node, node.toString()))
-                .collect(Collectors.joining(", "));
+        return report.silent().isEmpty() ? "" : "\nno answer from " + view.labels(report.silent());
     }
 
     /** Returns one line for the status of the cluster, or nothing if no copy is missing. */

@@ -1,22 +1,15 @@
 package io.keplerfs.cli.admin;
 
-import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
-import io.keplerfs.cli.console.Output;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** Controls the scrub job of every node, as {@code kepler repair} does for all jobs: {@code kepler scrub}. */
 @Command(
@@ -29,51 +22,36 @@ import picocli.CommandLine.Parameters;
             "  kepler scrub start --node node-b  start a scrub now",
             "  kepler scrub pause"
         })
-public final class ScrubCommand extends ClientCommand {
-    private static final Set<RepairJob> SCRUB = Set.of(RepairJob.SCRUB);
-
-    /** Subcommands. */
-    enum Action {
-        status,
-        start,
-        pause,
-        resume
-    }
-
-    @Parameters(
-            index = "0",
-            paramLabel = "status|start|pause|resume",
-            defaultValue = "status",
-            description = "Default: status.")
-    private Action action = Action.status;
-
-    @Option(
-            names = "--node",
-            split = "\\s*,\\s*",
-            splitSynopsisLabel = ",",
-            paramLabel = "NODE",
-            description = "Labels or ids of the nodes. Default: all nodes.")
-    private List<String> nodes = new ArrayList<>();
-
+public final class ScrubCommand extends JobsCommand {
     public ScrubCommand(CommandEnvironment environment) {
         super(environment);
     }
 
+    @Command(name = "status", description = "Shows the progress of every node.")
+    int status() throws IOException {
+        return showStatus();
+    }
+
+    @Command(name = "start", description = "Starts the scrub now.")
+    int start() throws IOException {
+        return order("start", ClusterRepair::start, RepairJob.SCRUB.word());
+    }
+
+    @Command(name = "pause", description = "Pauses the scrub until it is resumed or the node restarts.")
+    int pauseScrub() throws IOException {
+        return order("pause", ClusterRepair::pause, RepairJob.SCRUB.word());
+    }
+
+    @Command(name = "resume", description = "Continues the scrub where it was paused.")
+    int resume() throws IOException {
+        return order("resume", ClusterRepair::resume, RepairJob.SCRUB.word());
+    }
+
     @Override
-    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        ClusterAdmin admin = ClusterAdmin.of(cluster);
-        RepairReport report = action == Action.status
-                ? admin.repair().status()
-                : RepairCommand.order(
-                        admin.repair(),
-                        RepairCommand.Action.valueOf(action.name()),
-                        SCRUB,
-                        output.changes(),
-                        RepairCommand.ids(admin.views(), nodes));
+    void show(ClusterAdmin admin, RepairReport report) throws IOException {
         ViewStatus view = admin.views().status();
-        output.result(
-                () -> RepairText.jobs(report, SCRUB) + RepairText.silent(report, view),
-                () -> JsonShapes.repair(report));
-        return ExitCode.OK;
+        output().result(
+                        () -> RepairText.jobs(report, Set.of(RepairJob.SCRUB)) + RepairText.silent(report, view),
+                        () -> JsonShapes.repair(report));
     }
 }

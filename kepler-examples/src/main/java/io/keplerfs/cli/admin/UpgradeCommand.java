@@ -4,17 +4,13 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.UpgradeStatus;
-import io.keplerfs.cli.commands.ClientCommand;
+import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
-import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** Shows, holds and raises the format level of the cluster: {@code kepler upgrade}. */
 @Command(
@@ -30,39 +26,38 @@ import picocli.CommandLine.Parameters;
             "  kepler upgrade resume   lift the hold",
             "  kepler upgrade finish   raise the level now, which rules out a downgrade"
         })
-public final class UpgradeCommand extends ClientCommand {
-    @Parameters(
-            index = "0",
-            paramLabel = "status|hold|resume|finish",
-            defaultValue = "status",
-            description = "Default: status.")
-    private String action = "status";
-
+public final class UpgradeCommand extends ClusterCommand {
     public UpgradeCommand(CommandEnvironment environment) {
         super(environment);
     }
 
-    @Override
-    public void check() {
-        if (!List.of("status", "hold", "resume", "finish").contains(action)) {
-            throw new IllegalArgumentException("the action must be status, hold, resume or finish");
-        }
+    @Command(name = "status", description = "Shows the level, and what it waits for.")
+    int status() throws IOException {
+        return connected(cluster -> show(ClusterAdmin.of(cluster).upgrade().status()));
     }
 
-    @Override
-    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        ClusterUpgrade upgrade = ClusterAdmin.of(cluster).upgrade();
-        if (!action.equals("status")) {
-            output.changes().beginOrder();
-        }
-        UpgradeStatus status = switch (action) {
-            case "hold" -> upgrade.hold();
-            case "resume" -> upgrade.resume();
-            case "finish" -> upgrade.finish();
-            default -> upgrade.status();
-        };
-        output.result(() -> text(status), () -> JsonShapes.upgrade(status));
-        return ExitCode.OK;
+    @Command(name = "hold", description = "Keeps the level from rising automatically.")
+    int hold() throws IOException {
+        return connected(cluster -> show(order(cluster).hold()));
+    }
+
+    @Command(name = "resume", description = "Lifts the hold.")
+    int resume() throws IOException {
+        return connected(cluster -> show(order(cluster).resume()));
+    }
+
+    @Command(name = "finish", description = "Raises the level now, which rules out a downgrade.")
+    int finish() throws IOException {
+        return connected(cluster -> show(order(cluster).finish()));
+    }
+
+    private ClusterUpgrade order(KeplerCluster cluster) {
+        output().changes().beginOrder();
+        return ClusterAdmin.of(cluster).upgrade();
+    }
+
+    private void show(UpgradeStatus status) {
+        output().result(() -> text(status), () -> JsonShapes.upgrade(status));
     }
 
     private static String text(UpgradeStatus status) {

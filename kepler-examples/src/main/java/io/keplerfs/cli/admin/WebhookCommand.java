@@ -1,29 +1,22 @@
 package io.keplerfs.cli.admin;
 
-import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.cli.commands.ClientCommand;
-import io.keplerfs.cli.commands.Conversions;
 import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.ExitCode;
-import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
-import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** Adds, shows, pauses and removes webhooks: {@code kepler webhook}. */
 @Command(
@@ -40,96 +33,65 @@ import picocli.CommandLine.Parameters;
             "  kepler webhook resume photos thumbnails --from now  after its cursor has expired",
             "  kepler webhook remove photos thumbnails"
         })
-public final class WebhookCommand extends ClientCommand {
-    private static final List<String> ACTIONS = List.of("list", "add", "pause", "resume", "remove");
-
-    @Parameters(
-            index = "0",
-            paramLabel = "list|add|pause|resume|remove",
-            defaultValue = "list",
-            converter = Conversions.Keyword.class,
-            description = "Default: list.")
-    private String action = "list";
-
-    @Parameters(index = "1", arity = "0..1", paramLabel = "BUCKET", description = "The bucket that changes.")
-    private String bucket = "";
-
-    @Parameters(index = "2", arity = "0..1", paramLabel = "TARGET", description = "The name of the target.")
-    private String target = "";
-
-    @Option(
-            names = "--events",
-            paramLabel = "EVENT[,EVENT...]",
-            description = "For add: put, delete, or names such as s3:ObjectRemoved:Delete. Default: put,delete.")
-    private List<String> events = new ArrayList<>();
-
-    @Option(
-            names = "--prefix",
-            paramLabel = "TEXT",
-            description = "For add: only keys that begin with this. May be repeated.")
-    private List<String> prefixes = new ArrayList<>();
-
-    @Option(
-            names = "--suffix",
-            paramLabel = "TEXT",
-            description = "For add: only keys that end with this. May be repeated.")
-    private List<String> suffixes = new ArrayList<>();
-
-    @Option(
-            names = "--filter",
-            paramLabel = "NAME=VALUE[,...]",
-            description =
-                    "For add: a filter with its own events=, prefix=, suffix= and id=. May be repeated. Add replaces all earlier filters of the webhook, and names them.")
-    private List<String> filterTexts = new ArrayList<>();
-
-    @Option(names = "--failed", description = "For list: show the keys whose events were refused, and why.")
-    private boolean failed;
-
-    @Option(
-            names = "--from",
-            paramLabel = "all|now",
-            description = "For resume: forget the position. Begin with an event of each file, or with the next change.")
-    private Optional<String> from = Optional.empty();
-
-    private final List<EventFilter> filters = new ArrayList<>();
-
+public final class WebhookCommand extends FollowerCommand {
     public WebhookCommand(CommandEnvironment environment) {
         super(environment);
     }
 
-    @Override
-    public void check() {
-        require(ACTIONS.contains(action), "is no action. Allowed are " + String.join(", ", ACTIONS));
-        require(
-                action.equals("list") || !target.isEmpty(),
-                "needs a bucket and a target, as in 'kepler webhook " + action + " photos thumbnails'");
-        require(
-                action.equals("add")
-                        || (events.isEmpty()
-                                && filterTexts.isEmpty()
-                                && String.join("", prefixes).isEmpty()
-                                && String.join("", suffixes).isEmpty()),
-                "takes no --events, --prefix, --suffix or --filter");
-        require(action.equals("list") || !failed, "takes no --failed");
-        require(action.equals("resume") || from.isEmpty(), "takes no --from");
-        require(from.isEmpty() || start().isPresent(), "needs all or now for --from");
-        bucket = bucket.isEmpty() ? bucket : BucketAndKey.bucketOnly(bucket);
-        if (filterTexts.isEmpty() || !events.isEmpty() || !prefixes.isEmpty() || !suffixes.isEmpty()) {
-            require(filterTexts.isEmpty(), "takes --filter, or --events, --prefix and --suffix, but not both kinds");
-            addCombinations();
-        }
-        filterTexts.forEach(text -> filters.add(Words.named("--filter", () -> parseFilter(text))));
+    @Command(name = "add", description = "Posts events from now on, or replaces the filters of a webhook.")
+    int add(@Mixin Names names, @Mixin EventFlags flags) throws IOException {
+        List<EventFilter> filters = flags.filters();
+        return connected(
+                cluster -> show(ClusterAdmin.of(cluster).mirrors().addWebhook(names.bucket, names.target, filters)));
     }
 
-    /** Each prefix with each suffix. */
-    private void addCombinations() {
-        EventFilter any = events.isEmpty()
-                ? EventFilter.ALL
-                : EventFilter.ALL.withEvents(Words.list(events).toArray(String[]::new));
-        for (String prefix : prefixes.isEmpty() ? List.of("") : prefixes) {
-            for (String suffix : suffixes.isEmpty() ? List.of("") : suffixes) {
-                filters.add(any.withPrefix(prefix).withSuffix(suffix));
+    static final class EventFlags {
+        @Option(
+                names = "--events",
+                paramLabel = "EVENT[,EVENT...]",
+                description = "Put, delete, or names such as s3:ObjectRemoved:Delete. Default: put,delete.")
+        private List<String> events = new ArrayList<>();
+
+        @Option(
+                names = "--prefix",
+                paramLabel = "TEXT",
+                description = "Only keys that begin with this. May be repeated.")
+        private List<String> prefixes = new ArrayList<>();
+
+        @Option(names = "--suffix", paramLabel = "TEXT", description = "Only keys that end with this. May be repeated.")
+        private List<String> suffixes = new ArrayList<>();
+
+        @Option(
+                names = "--filter",
+                paramLabel = "NAME=VALUE[,...]",
+                description =
+                        "A filter with its own events=, prefix=, suffix= and id=. May be repeated. Add replaces all earlier filters of the webhook, and names them.")
+        private List<String> filterTexts = new ArrayList<>();
+
+        List<EventFilter> filters() {
+            if (filterTexts.isEmpty()) {
+                return combinations();
             }
+            require(
+                    events.isEmpty() && prefixes.isEmpty() && suffixes.isEmpty(),
+                    "'add' takes --filter, or --events, --prefix and --suffix, but not both kinds");
+            return filterTexts.stream()
+                    .map(text -> Words.named("--filter", () -> parseFilter(text)))
+                    .toList();
+        }
+
+        /** Each prefix with each suffix. */
+        private List<EventFilter> combinations() {
+            List<EventFilter> filters = new ArrayList<>();
+            EventFilter any = events.isEmpty()
+                    ? EventFilter.ALL
+                    : EventFilter.ALL.withEvents(Words.list(events).toArray(String[]::new));
+            for (String prefix : prefixes.isEmpty() ? List.of("") : prefixes) {
+                for (String suffix : suffixes.isEmpty() ? List.of("") : suffixes) {
+                    filters.add(any.withPrefix(prefix).withSuffix(suffix));
+                }
+            }
+            return filters;
         }
     }
 
@@ -157,63 +119,31 @@ public final class WebhookCommand extends ClientCommand {
         return filter;
     }
 
-    private void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException("'" + action + "' " + otherwise);
+    /** The calls of the actions would also change a mirror. */
+    @Override
+    Mirrors toChange(KeplerCluster cluster, Names names) throws IOException {
+        Mirrors mirrors = super.toChange(cluster, names);
+        if (named(mirrors, names.bucket, names.target).isEmpty()) {
+            throw new NotFoundException("bucket " + names.bucket + " has no webhook to target '" + names.target + "'");
         }
-    }
-
-    private Optional<Mirrors.Start> start() {
-        return from.flatMap(word -> Words.constant(Mirrors.Start.class, word));
+        return mirrors;
     }
 
     @Override
-    public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
-        if (action.equals("list")) {
-            list(mirrors, output);
-        } else if (action.equals("add")) {
-            show(mirrors.addWebhook(bucket, target, filters), output);
-        } else if (named(mirrors).isEmpty()) {
-            // The calls below would also change a mirror.
-            throw new NotFoundException("bucket " + bucket + " has no webhook to target '" + target + "'");
-        } else if (action.equals("remove")) {
-            JsonObject json = MirrorCommand.names(bucket, target);
-            json.addProperty("removed", mirrors.remove(bucket, target));
-            output.result(() -> "bucket " + bucket + " sends no more events to " + target, () -> json);
-        } else if (action.equals("pause")) {
-            show(mirrors.pause(bucket, target), output);
-        } else if (start().isPresent()) {
-            show(mirrors.restart(bucket, target, start().orElseThrow()), output);
-        } else {
-            show(mirrors.resume(bucket, target), output);
-        }
-        return ExitCode.OK;
-    }
-
-    private void list(Mirrors mirrors, Output output) throws IOException {
-        List<FollowerStatus> webhooks = named(mirrors);
-        if (failed) {
-            MirrorCommand.listFailedKeys(mirrors, webhooks, output);
-        } else {
-            output.result(() -> webhooks.isEmpty() ? "no webhooks" : text(webhooks), () -> MirrorText.json(webhooks));
-        }
-    }
-
-    private List<FollowerStatus> named(Mirrors mirrors) throws IOException {
+    List<FollowerStatus> all(Mirrors mirrors) throws IOException {
         return mirrors.list().stream()
                 .filter(one -> one.kind() == FollowerStatus.Kind.WEBHOOK)
-                .filter(one -> bucket.isEmpty() || one.bucket().equals(bucket))
-                .filter(one -> target.isEmpty() || one.target().equals(target))
                 .toList();
     }
 
-    private static void show(FollowerStatus webhook, Output output) {
-        output.result(() -> text(List.of(webhook)), () -> MirrorText.json(webhook));
+    @Override
+    String removed(Names names) {
+        return "bucket " + names.bucket + " sends no more events to " + names.target;
     }
 
-    private static String text(List<FollowerStatus> webhooks) {
-        StringBuilder text = new StringBuilder(MirrorText.table(webhooks));
+    @Override
+    String text(List<FollowerStatus> webhooks) {
+        StringBuilder text = new StringBuilder(webhooks.isEmpty() ? "no webhooks" : MirrorText.table(webhooks));
         for (FollowerStatus one : webhooks) {
             one.filters().forEach(filter -> text.append('\n').append(line(one.target() + " gets ", one, filter)));
             one.replacedFilters()

@@ -27,14 +27,6 @@ public final class Conversions {
         }
     }
 
-    /** Converts a word that names an action, or hexadecimal digits, to lower case. */
-    public static final class Keyword implements ITypeConverter<String> {
-        @Override
-        public String convert(String word) {
-            return Words.keyword(word);
-        }
-    }
-
     /** Registers the converters. All subcommands must have been added. */
     public static void register(CommandLine commands) {
         commands.setCaseInsensitiveEnumValuesAllowed(true);

@@ -1,6 +1,7 @@
 package io.keplerfs.cli.commands;
 
 import io.keplerfs.cli.console.Output;
+import io.keplerfs.folder.GlobArguments;
 import io.keplerfs.folder.NameFilter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,7 +67,8 @@ final class FilterFlags {
 
     /** Refuses globs that repeat the name of this source or target. */
     void checkGlobsIn(FilePath folder) {
-        groups.forEach(group -> GlobArguments.refuseOwnPath(group.option(), group.globs(), folder));
+        groups.forEach(
+                group -> GlobArguments.refuseOwnPath(group.option(), group.globs(), folder.bucket(), folder.key()));
     }
 
     void checkGlobsIn(Path directory) {

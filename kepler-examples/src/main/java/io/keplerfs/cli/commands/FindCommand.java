@@ -8,6 +8,7 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.folder.FileQuery;
+import io.keplerfs.folder.GlobArguments;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.io.IOException;

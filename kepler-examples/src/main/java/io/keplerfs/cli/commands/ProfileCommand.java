@@ -1,9 +1,10 @@
 package io.keplerfs.cli.commands;
 
+import static io.keplerfs.cli.commands.ClusterCommand.require;
+
 import com.google.gson.JsonObject;
 import io.keplerfs.Credentials;
 import io.keplerfs.cli.console.CommandEnvironment;
-import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -35,41 +35,7 @@ import picocli.CommandLine.Parameters;
             "  kepler profile set prod --url https://files.example:3000 --key-stdin < key.txt",
             "  kepler --profile prod ls"
         })
-public final class ProfileCommand implements Callable<Integer> {
-    @Parameters(
-            index = "0",
-            paramLabel = "list|set|remove",
-            defaultValue = "list",
-            converter = Conversions.Keyword.class,
-            description = "Default: list.")
-    private String action = "list";
-
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "NAME",
-            description = "The profile. Default for set: default.")
-    private Optional<String> name = Optional.empty();
-
-    /** Takes what people add out of habit, because picocli would repeat it in its error. */
-    @Parameters(index = "2..*", hidden = true)
-    private List<String> surplus = new ArrayList<>();
-
-    @Option(names = "--url", paramLabel = "URL[,URL...]", description = "HTTP addresses of one or more nodes.")
-    private Optional<String> url = Optional.empty();
-
-    @Option(names = "--key-stdin", description = "Read the access key from standard input.")
-    private boolean readKey;
-
-    @Option(names = "--no-key", description = "Send no key.")
-    private boolean noKey;
-
-    @Option(names = "--key", hidden = true)
-    private Optional<String> visibleKey = Optional.empty();
-
-    @Option(names = "--ca-file", paramLabel = "FILE", description = "The PEM file of a private CA. '' removes it.")
-    private Optional<Path> caFile = Optional.empty();
-
+public final class ProfileCommand {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
 
@@ -79,65 +45,90 @@ public final class ProfileCommand implements Callable<Integer> {
         this.environment = environment;
     }
 
-    @Override
-    public Integer call() throws IOException {
-        require(
-                surplus.isEmpty() && visibleKey.isEmpty(),
-                "give the address with --url, and the key with --key-stdin, because other users can see a command line");
-        require(
-                action.equals("set") || !(url.isPresent() || readKey || noKey || caFile.isPresent()),
-                "--url, --key-stdin, --no-key and --ca-file are for 'set'");
+    @Command(name = "list", aliases = "ls", description = "Shows all profiles, or one.")
+    void list(@Mixin Name given) throws IOException {
+        Optional<String> name = given.checked();
         Output output = outputOptions.on(environment);
-        Profiles profiles = Profiles.ofUser(environment.variables());
-        switch (action) {
-            case "list", "ls" -> {
-                output.note("Profiles in " + profiles.file());
-                (name.isPresent() ? List.of(profiles.get(name.get())) : profiles.list())
-                        .forEach(profile -> print(profile, output));
-            }
-            case "set" -> {
-                Profile profile = changed(profiles.find(name.orElse(Profiles.DEFAULT)));
-                profiles.set(profile);
-                output.note("Saved in " + profiles.file());
-                print(profile, output);
-            }
-            case "remove", "rm" -> {
-                require(name.isPresent(), "'remove' needs the name of a profile");
-                profiles.remove(name.orElseThrow());
-                output.note("Removed from " + profiles.file());
-            }
-            default -> throw new IllegalArgumentException("the actions are list, set and remove");
+        output.note("Profiles in " + profiles().file());
+        (name.isPresent() ? List.of(profiles().get(name.get())) : profiles().list())
+                .forEach(profile -> print(profile, output));
+    }
+
+    @Command(name = "set", description = "Creates or changes a profile. Without a name, that is 'default'.")
+    void set(@Mixin Name given, @Mixin Change change) throws IOException {
+        String name = given.checked().orElse(Profiles.DEFAULT);
+        Profile profile = change.applyTo(name, environment, profiles().find(name));
+        profiles().set(profile);
+        Output output = outputOptions.on(environment);
+        output.note("Saved in " + profiles().file());
+        print(profile, output);
+    }
+
+    @Command(name = "remove", aliases = "rm", description = "Removes a profile.")
+    void remove(@Mixin Name given) throws IOException {
+        require(given.checked().isPresent(), "'remove' needs the name of a profile");
+        profiles().remove(given.checked().orElseThrow());
+        outputOptions.on(environment).note("Removed from " + profiles().file());
+    }
+
+    private Profiles profiles() {
+        return Profiles.ofUser(environment.variables());
+    }
+
+    /** Also takes what people add out of habit, because picocli would repeat it in its error. */
+    static final class Name {
+        @Parameters(index = "0", arity = "0..1", paramLabel = "NAME", description = "The profile.")
+        private Optional<String> name = Optional.empty();
+
+        @Parameters(index = "1..*", hidden = true)
+        private List<String> surplus = new ArrayList<>();
+
+        @Option(names = "--key", hidden = true)
+        private Optional<String> visibleKey = Optional.empty();
+
+        Optional<String> checked() {
+            require(
+                    surplus.isEmpty() && visibleKey.isEmpty(),
+                    "give the address with --url, and the key with --key-stdin, because other users can see a command line");
+            return name;
         }
-        return ExitCode.OK.code();
     }
 
-    /** What the options do not name stays. */
-    private Profile changed(Optional<Profile> old) throws IOException {
-        require(!(readKey && noKey), "give --key-stdin or --no-key, not both");
-        String urls = url.or(() -> old.map(Profile::urls)).orElse("");
-        require(!Words.clean(urls).isEmpty(), "a profile needs --url");
-        Credentials kept = old.map(Profile::credentials).orElse(Credentials.NONE);
-        require(
-                readKey
-                        || noKey
-                        || kept.bearerToken().isEmpty()
-                        || old.orElseThrow().hasAnyOf(urls),
-                "the key of this profile is for other addresses. Add --key-stdin or --no-key");
-        Optional<Path> trusted = caFile.isEmpty()
-                ? kept.caFile()
-                : caFile.filter(path -> !path.toString().isEmpty()).map(Path::toAbsolutePath);
-        require(caFile.isEmpty() || trusted.map(FileKinds::isFile).orElse(true), "--ca-file names no file");
-        String key = readKey ? environment.readSecret() : noKey ? "" : kept.bearerToken();
-        Credentials credentials = new Credentials(key, trusted);
-        require(
-                !readKey || credentials.bearerToken().matches("kfs_[^_]+_.+"),
-                "standard input has no access key. A key has the form kfs_ID_SECRET, as 'kepler access new' prints it");
-        return new Profile(name.orElse(Profiles.DEFAULT), urls, credentials);
-    }
+    static final class Change {
+        @Option(names = "--url", paramLabel = "URL[,URL...]", description = "HTTP addresses of one or more nodes.")
+        private Optional<String> url = Optional.empty();
 
-    private static void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException(otherwise);
+        @Option(names = "--key-stdin", description = "Read the access key from standard input.")
+        private boolean readKey;
+
+        @Option(names = "--no-key", description = "Send no key.")
+        private boolean noKey;
+
+        @Option(names = "--ca-file", paramLabel = "FILE", description = "The PEM file of a private CA. '' removes it.")
+        private Optional<Path> caFile = Optional.empty();
+
+        /** What the options do not name stays. */
+        Profile applyTo(String name, CommandEnvironment environment, Optional<Profile> old) throws IOException {
+            require(!(readKey && noKey), "give --key-stdin or --no-key, not both");
+            String urls = url.or(() -> old.map(Profile::urls)).orElse("");
+            require(!Words.clean(urls).isEmpty(), "a profile needs --url");
+            Credentials kept = old.map(Profile::credentials).orElse(Credentials.NONE);
+            require(
+                    readKey
+                            || noKey
+                            || kept.bearerToken().isEmpty()
+                            || old.orElseThrow().hasAnyOf(urls),
+                    "the key of this profile is for other addresses. Add --key-stdin or --no-key");
+            Optional<Path> trusted = caFile.isEmpty()
+                    ? kept.caFile()
+                    : caFile.filter(path -> !path.toString().isEmpty()).map(Path::toAbsolutePath);
+            require(caFile.isEmpty() || trusted.map(FileKinds::isFile).orElse(true), "--ca-file names no file");
+            String key = readKey ? environment.readSecret() : noKey ? "" : kept.bearerToken();
+            Credentials credentials = new Credentials(key, trusted);
+            require(
+                    !readKey || credentials.bearerToken().matches("kfs_[^_]+_.+"),
+                    "standard input has no access key. A key has the form kfs_ID_SECRET, as 'kepler access new' prints it");
+            return new Profile(name, urls, credentials);
         }
     }
 

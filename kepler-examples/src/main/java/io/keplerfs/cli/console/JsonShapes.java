@@ -19,6 +19,7 @@ import io.keplerfs.values.Contact;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.values.RecurringJob;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
@@ -156,6 +157,18 @@ public final class JsonShapes {
         JsonArray works = new JsonArray();
         status.jobs().forEach(job -> works.add(repair(job)));
         object.add("works", works);
+        JsonArray recurring = new JsonArray();
+        status.recurringJobs().forEach(job -> recurring.add(repair(job)));
+        object.add("recurringJobs", recurring);
+        return object;
+    }
+
+    private static JsonObject repair(RecurringJob job) {
+        JsonObject object = new JsonObject();
+        object.addProperty("name", job.name());
+        job.lastSuccess().ifPresent(at -> object.addProperty("lastSuccessAt", at.toString()));
+        object.addProperty("failures", job.failures());
+        object.addProperty("consecutiveFailures", job.consecutiveFailures());
         return object;
     }
 

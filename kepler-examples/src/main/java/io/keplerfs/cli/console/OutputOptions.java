@@ -1,22 +1,26 @@
 package io.keplerfs.cli.console;
 
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
 
 /** The options that every command has. */
 public final class OutputOptions {
     @Option(
             names = "--json",
+            scope = ScopeType.INHERIT,
             description =
                     "Print JSON: one object per line for results on stdout, and one object for an error on stderr.")
     private boolean json;
 
     @Option(
             names = {"-q", "--quiet"},
+            scope = ScopeType.INHERIT,
             description = "Print only results and errors.")
     private boolean quiet;
 
     @Option(
             names = {"-v", "--verbose"},
+            scope = ScopeType.INHERIT,
             description = "Print the log of the library and stack traces to stderr.")
     private boolean verbose;
 

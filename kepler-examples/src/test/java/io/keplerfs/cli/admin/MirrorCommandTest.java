@@ -26,7 +26,7 @@ class MirrorCommandTest {
     void aWrongCommandLineIsRefusedBeforeAnyCall() {
         Terminal terminal = new Terminal();
 
-        assertThat(terminal.run("mirror", "add", "photos").err()).contains("needs a bucket and a target");
+        assertThat(terminal.run("mirror", "add", "photos").err()).contains("Missing", "TARGET");
         assertThat(terminal.run("mirror", "pause", "photos", "offsite", "--no-deletes")
                         .exitCode())
                 .isEqualTo(2);

@@ -1,12 +1,17 @@
-package io.keplerfs.cli.commands;
+package io.keplerfs.folder;
 
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Refuses globs that would match other files than their writer means. An exclude that matches nothing lets a command delete all. */
-final class GlobArguments {
+/**
+ * Refuses globs that would match other files than their writer means. An exclude that matches nothing lets a removal delete all.
+ * Check what people have typed with it, because a {@link NameFilter} takes every valid glob.
+ *
+ * <p>Each method throws an {@link IllegalArgumentException} that says how to write the glob, and calls its origin {@code option}.
+ */
+public final class GlobArguments {
     /** The parts of a glob in which a comma has a clear meaning: an escape, brackets and braces. */
     private static final Pattern ENCLOSED =
             Pattern.compile("(?s)\\\\.|\\[[!^]?\\]?(\\[:\\w+:\\]|[^\\]])*\\]|\\{[^}]*\\}");
@@ -19,7 +24,7 @@ final class GlobArguments {
     private GlobArguments() {}
 
     /** Refuses what a shell should have removed or replaced. A comma may part two globs or belong to a name. */
-    static void refuseSlips(String option, List<String> globs) {
+    public static void refuseSlips(String option, List<String> globs) {
         for (String glob : globs) {
             if (QUOTED.matcher(glob).matches()) {
                 throw new IllegalArgumentException(option + " " + glob + " has arrived with its quotes. In cmd.exe,"
@@ -35,14 +40,14 @@ final class GlobArguments {
     }
 
     /** Refuses a glob that begins with the name of the folder in which it applies, with or without the bucket. */
-    static void refuseOwnPath(String option, List<String> globs, FilePath folder) {
-        String prefix = folder.isFolder() ? folder.key() : folder.key() + "/";
-        String path = folder.bucket() + "/" + prefix;
+    public static void refuseOwnPath(String option, List<String> globs, String bucket, String folder) {
+        String prefix = folder.isEmpty() || folder.endsWith("/") ? folder : folder + "/";
+        String path = bucket + "/" + prefix;
         refuseStarts(option, globs, List.of(path, prefix, "kepler://" + path, "s3://" + path));
     }
 
     /** Refuses a glob that begins with the path of the directory in which it applies. */
-    static void refuseOwnPath(String option, List<String> globs, Path directory) {
+    public static void refuseOwnPath(String option, List<String> globs, Path directory) {
         String given = withSlashes(directory.normalize());
         refuseStarts(
                 option,

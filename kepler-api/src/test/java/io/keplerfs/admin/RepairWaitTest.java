@@ -1,15 +1,10 @@
-package io.keplerfs.cli.admin;
+package io.keplerfs.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.UnavailableException;
-import io.keplerfs.admin.FakeCluster;
-import io.keplerfs.admin.FakeRepair;
-import io.keplerfs.admin.FakeViews;
-import io.keplerfs.admin.RepairReport;
-import io.keplerfs.admin.RepairStatus;
-import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,9 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class RepairWaitTest {
+    private static final NodeId SILENT = NodeId.parse("00000000-0000-4000-8000-000000000009");
     private static final List<RepairStatus> BUSY = FakeRepair.REPORT.nodes();
     private static final List<RepairStatus> IDLE =
-            List.of(new RepairStatus(FakeCluster.id(1), "node-1", List.of(), List.of(), 0, 1, 0, 0));
+            List.of(new RepairStatus(BUSY.get(0).node(), "node-1", List.of(), List.of(), 0, 1, 0, 0));
 
     private final List<String> told = new ArrayList<>();
     private RepairReport report = new RepairReport(IDLE, List.of());
@@ -41,11 +37,10 @@ class RepairWaitTest {
                         new ViewStatus(epoch, settled, 3, 0, List.of(), List.of(), ""));
             }
         };
-        new RepairWait(repair, views, told::add, () -> {
-                    seconds++;
-                    each.run();
-                })
-                .untilDone();
+        RepairWait.poll(repair, views, (now, state) -> told.add(state), state -> {
+            seconds++;
+            each.run();
+        });
     }
 
     @Test
@@ -59,7 +54,7 @@ class RepairWaitTest {
         });
 
         assertThat(seconds).isEqualTo(20 + RepairWait.QUIET_POLLS);
-        assertThat(told).anyMatch(line -> line.contains("20 copies to make"));
+        assertThat(told).anyMatch(line -> line.contains("copies are missing"));
     }
 
     @Test
@@ -80,7 +75,7 @@ class RepairWaitTest {
 
     @Test
     void aMemberThatRestartsIsWaitedFor() throws IOException {
-        report = new RepairReport(IDLE, List.of(FakeCluster.id(2)));
+        report = new RepairReport(IDLE, List.of(SILENT));
         run(() -> report = new RepairReport(IDLE, seconds < 30 ? report.silent() : List.of()));
 
         assertThat(seconds).isEqualTo(30 + RepairWait.QUIET_POLLS);
@@ -88,11 +83,11 @@ class RepairWaitTest {
 
     @Test
     void aMemberThatStaysSilentIsAFailure() {
-        report = new RepairReport(IDLE, List.of(FakeCluster.id(2)));
+        report = new RepairReport(IDLE, List.of(SILENT));
 
         assertThatThrownBy(() -> run(() -> {}))
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining(FakeCluster.id(2).toString());
+                .hasMessageContaining(SILENT.toString());
         assertThat(seconds).isLessThan(RepairWait.SILENT_POLLS);
     }
 }
