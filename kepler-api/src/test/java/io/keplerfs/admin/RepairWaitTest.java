@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +81,18 @@ class RepairWaitTest {
         run(() -> report = new RepairReport(IDLE, seconds < 30 ? report.silent() : List.of()));
 
         assertThat(seconds).isEqualTo(30 + RepairWait.QUIET_POLLS);
+    }
+
+    @Test
+    void theTimeoutSaysWhatIsAwaited() {
+        ClusterAdmin admin = (ClusterAdmin) Proxy.newProxyInstance(
+                ClusterAdmin.class.getClassLoader(),
+                new Class<?>[] {ClusterAdmin.class},
+                (proxy, method, none) -> method.getName().equals("repair") ? new FakeRepair() : new FakeViews());
+
+        assertThatThrownBy(() -> RepairWait.untilDone(admin, Duration.ZERO, (now, state) -> {}))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessage("repair is not done after 0 s: copies are missing");
     }
 
     @Test

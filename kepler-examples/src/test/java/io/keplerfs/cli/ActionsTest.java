@@ -2,10 +2,13 @@ package io.keplerfs.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands with actions take every spelling that they took when the action was a plain argument. */
+@Tag("long")
+@Tag("busy")
 class ActionsTest {
     private final Terminal terminal = new Terminal();
 
@@ -65,6 +68,7 @@ class ActionsTest {
                 "access new EMPTY",
                 "access new a --name b",
                 "access change id",
+                "access change id --read",
                 "keys hunter2",
                 "keys add hunter2",
                 "keys use",

@@ -53,8 +53,10 @@ abstract class FollowerCommand extends ClusterCommand {
 
     @Command(name = "list", description = "Shows how far each target has come.")
     int list(
-            @Parameters(defaultValue = "", paramLabel = "BUCKET", description = "Default: all buckets.") String bucket,
-            @Parameters(defaultValue = "", paramLabel = "TARGET", description = "Default: all targets.") String target,
+            @Parameters(arity = "0..1", defaultValue = "", paramLabel = "BUCKET", description = "Default: all buckets.")
+                    String bucket,
+            @Parameters(arity = "0..1", defaultValue = "", paramLabel = "TARGET", description = "Default: all targets.")
+                    String target,
             @Option(names = "--failed", description = "Show the keys that targets have refused, and why.")
                     boolean failed)
             throws IOException {

@@ -8,6 +8,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.ChunkId;
@@ -83,9 +84,7 @@ public final class GcCommand extends ClientCommand {
         json.addProperty("id", report.id().toString());
         json.addProperty("epoch", report.epoch());
         json.addProperty("settled", report.settled());
-        JsonArray copies = new JsonArray();
-        report.copies().forEach(copy -> copies.add(asJson(copy)));
-        json.add("copies", copies);
+        json.add("copies", JsonShapes.array(report.copies(), GcCommand::asJson));
         return json;
     }
 

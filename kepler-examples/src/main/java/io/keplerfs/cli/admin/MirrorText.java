@@ -6,6 +6,7 @@ import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Table;
 import io.keplerfs.cli.console.Visible;
 import java.time.Duration;
@@ -48,9 +49,7 @@ final class MirrorText {
     }
 
     static JsonArray json(List<FollowerStatus> followers) {
-        JsonArray array = new JsonArray();
-        followers.forEach(one -> array.add(json(one)));
-        return array;
+        return JsonShapes.array(followers, MirrorText::json);
     }
 
     /** Has the fields of {@code GET /v1/mirrors}. */
@@ -82,9 +81,7 @@ final class MirrorText {
 
     private static void addFilters(JsonObject json, String name, List<EventFilter> filters) {
         if (!filters.isEmpty()) {
-            JsonArray array = new JsonArray();
-            filters.forEach(filter -> array.add(json(filter)));
-            json.add(name, array);
+            json.add(name, JsonShapes.array(filters, MirrorText::json));
         }
     }
 

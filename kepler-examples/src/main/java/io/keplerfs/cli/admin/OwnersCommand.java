@@ -126,12 +126,8 @@ public final class OwnersCommand extends ClientCommand {
         JsonObject json = new JsonObject();
         json.addProperty("bucket", path.bucket());
         json.addProperty("key", path.key());
-        JsonArray owners = new JsonArray();
-        found.owners().forEach(owner -> owners.add(JsonShapes.member(owner)));
-        json.add("owners", owners);
-        JsonArray chunks = new JsonArray();
-        found.chunks().forEach(chunk -> chunks.add(asJson(chunk)));
-        json.add("chunks", chunks);
+        json.add("owners", JsonShapes.array(found.owners(), JsonShapes::member));
+        json.add("chunks", JsonShapes.array(found.chunks(), OwnersCommand::asJson));
         return json;
     }
 

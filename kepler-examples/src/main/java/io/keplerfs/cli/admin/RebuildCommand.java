@@ -2,6 +2,7 @@ package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.Salvage.Outcome;
@@ -9,6 +10,7 @@ import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
@@ -219,9 +221,7 @@ public final class RebuildCommand implements Callable<Integer> {
                 JsonObject one = new JsonObject();
                 one.addProperty("path", source.path().toString());
                 one.addProperty("records", source.registers());
-                JsonArray notes = new JsonArray();
-                source.notes().forEach(notes::add);
-                one.add("notes", notes);
+                one.add("notes", JsonShapes.array(source.notes(), JsonPrimitive::new));
                 sources.add(one);
             }
             json.add("sources", sources);
@@ -230,9 +230,7 @@ public final class RebuildCommand implements Callable<Integer> {
             json.addProperty("deleted", found.deleted());
             json.addProperty("conflicts", found.conflicts());
             json.addProperty("overtaken", found.overtaken());
-            JsonArray unreadable = new JsonArray();
-            found.unreadable().forEach(unreadable::add);
-            json.add("unreadable", unreadable);
+            json.add("unreadable", JsonShapes.array(found.unreadable(), JsonPrimitive::new));
             json.addProperty("good", count(Outcome.RESTORED));
             json.addProperty("there", count(Outcome.ALREADY_PRESENT));
             json.add("wrong", wrong);

@@ -57,17 +57,20 @@ public final class RepairCommand extends JobsCommand {
     }
 
     @Command(name = "start", description = "Starts a job now.")
-    int start(@Parameters(paramLabel = "JOB", defaultValue = "", description = JOB) String job) throws IOException {
+    int start(@Parameters(paramLabel = "JOB", arity = "0..1", defaultValue = "", description = JOB) String job)
+            throws IOException {
         return order("start", ClusterRepair::start, job);
     }
 
     @Command(name = "pause", description = "Pauses a job until it is resumed or the node restarts.")
-    int pause(@Parameters(paramLabel = "JOB", defaultValue = "", description = JOB) String job) throws IOException {
+    int pause(@Parameters(paramLabel = "JOB", arity = "0..1", defaultValue = "", description = JOB) String job)
+            throws IOException {
         return order("pause", ClusterRepair::pause, job);
     }
 
     @Command(name = "resume", description = "Continues a job where it was paused.")
-    int resume(@Parameters(paramLabel = "JOB", defaultValue = "", description = JOB) String job) throws IOException {
+    int resume(@Parameters(paramLabel = "JOB", arity = "0..1", defaultValue = "", description = JOB) String job)
+            throws IOException {
         return order("resume", ClusterRepair::resume, job);
     }
 

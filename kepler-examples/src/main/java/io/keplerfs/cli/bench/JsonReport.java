@@ -2,6 +2,7 @@ package io.keplerfs.cli.bench;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.keplerfs.cli.console.JsonShapes;
 import java.util.Locale;
 import java.util.stream.DoubleStream;
 
@@ -18,9 +19,7 @@ final class JsonReport {
         JsonObject targets = new JsonObject();
         report.targets().forEach(target -> targets.add(target.name(), target(target)));
         json.add("targets", targets);
-        JsonArray steps = new JsonArray();
-        report.comparisons().forEach(comparison -> steps.add(step(comparison)));
-        json.add("steps", steps);
+        json.add("steps", JsonShapes.array(report.comparisons(), JsonReport::step));
         return json;
     }
 

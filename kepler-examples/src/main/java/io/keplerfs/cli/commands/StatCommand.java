@@ -1,6 +1,5 @@
 package io.keplerfs.cli.commands;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
@@ -92,9 +91,7 @@ public final class StatCommand extends ClientCommand {
 
     private static JsonObject asJson(FileInfo file, List<Member> owners) {
         JsonObject object = JsonShapes.file(file);
-        JsonArray array = new JsonArray();
-        owners.forEach(owner -> array.add(JsonShapes.member(owner)));
-        object.add("owners", array);
+        object.add("owners", JsonShapes.array(owners, JsonShapes::member));
         return object;
     }
 }

@@ -1,7 +1,9 @@
 package io.keplerfs.cli.console;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.FileInfo;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** Builds the JSON that {@code --json} prints. Existing names never change, because scripts read them. */
 public final class JsonShapes {
@@ -76,10 +79,14 @@ public final class JsonShapes {
         return object;
     }
 
-    private static JsonArray ids(List<NodeId> nodes) {
+    public static <T> JsonArray array(List<T> items, Function<T, JsonElement> shape) {
         JsonArray array = new JsonArray();
-        nodes.forEach(node -> array.add(node.toString()));
+        items.forEach(item -> array.add(shape.apply(item)));
         return array;
+    }
+
+    private static JsonArray ids(List<NodeId> nodes) {
+        return array(nodes, node -> new JsonPrimitive(node.toString()));
     }
 
     public static JsonObject bucket(BucketInfo bucket) {
@@ -109,9 +116,7 @@ public final class JsonShapes {
         object.addProperty("queued", status.queued());
         object.addProperty("queuedCopies", status.queuedCopies());
         object.addProperty("localHealth", status.localHealth());
-        JsonArray members = new JsonArray();
-        status.members().forEach(member -> members.add(member(member)));
-        object.add("members", members);
+        object.add("members", array(status.members(), JsonShapes::member));
         status.s3Uri().ifPresent(uri -> object.addProperty("s3Uri", uri.toString()));
         return object;
     }
@@ -127,9 +132,7 @@ public final class JsonShapes {
 
     public static JsonObject repair(RepairReport report) {
         JsonObject object = new JsonObject();
-        JsonArray nodes = new JsonArray();
-        report.nodes().forEach(node -> nodes.add(repair(node)));
-        object.add("nodes", nodes);
+        object.add("nodes", array(report.nodes(), JsonShapes::repair));
         object.add("silent", ids(report.silent()));
         return object;
     }
@@ -154,12 +157,8 @@ public final class JsonShapes {
             backlog.add(shape);
         }
         object.add("backlog", backlog);
-        JsonArray works = new JsonArray();
-        status.jobs().forEach(job -> works.add(repair(job)));
-        object.add("works", works);
-        JsonArray recurring = new JsonArray();
-        status.recurringJobs().forEach(job -> recurring.add(repair(job)));
-        object.add("recurringJobs", recurring);
+        object.add("works", array(status.jobs(), JsonShapes::repair));
+        object.add("recurringJobs", array(status.recurringJobs(), JsonShapes::repair));
         return object;
     }
 
@@ -194,9 +193,7 @@ public final class JsonShapes {
         object.addProperty("replicationFactor", view.replicationFactor());
         object.addProperty("forcedEpoch", view.forcedEpoch());
         object.addProperty("obstacle", view.obstacle());
-        JsonArray members = new JsonArray();
-        view.members().forEach(member -> members.add(viewMember(member)));
-        object.add("members", members);
+        object.add("members", array(view.members(), JsonShapes::viewMember));
         object.add("departed", ids(view.departed()));
         return object;
     }
@@ -219,9 +216,7 @@ public final class JsonShapes {
         object.addProperty("held", upgrade.held());
         upgrade.risesIn().ifPresent(left -> object.addProperty("risesInSeconds", left.toSeconds()));
         object.addProperty("obstacle", upgrade.obstacle());
-        JsonArray members = new JsonArray();
-        upgrade.members().forEach(member -> members.add(upgradeMember(member)));
-        object.add("members", members);
+        object.add("members", array(upgrade.members(), JsonShapes::upgradeMember));
         return object;
     }
 

@@ -1,11 +1,11 @@
 package io.keplerfs.cli.demo;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Table;
@@ -170,9 +170,7 @@ public final class DemoCommand implements Callable<Integer> {
     private static JsonObject asJson(List<PhaseResult> phases, boolean ok) {
         JsonObject object = new JsonObject();
         object.addProperty("ok", ok);
-        JsonArray array = new JsonArray();
-        phases.forEach(phase -> array.add(phase.asJson()));
-        object.add("phases", array);
+        object.add("phases", JsonShapes.array(phases, phase -> phase.asJson()));
         return object;
     }
 }

@@ -1,8 +1,9 @@
 package io.keplerfs.cli.demo;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.JsonShapes;
 import java.util.List;
 
 /**
@@ -35,9 +36,7 @@ record PhaseResult(String name, int files, long bytes, long nanos, List<String> 
         object.addProperty("seconds", nanos / 1e9);
         object.addProperty("megabytesPerSecond", Amounts.megabytesPerSecond(bytes, nanos));
         object.addProperty("ok", ok());
-        JsonArray list = new JsonArray();
-        problems.forEach(list::add);
-        object.add("problems", list);
+        object.add("problems", JsonShapes.array(problems, JsonPrimitive::new));
         return object;
     }
 }
