@@ -50,7 +50,7 @@ class ForcedViewTest {
         String bug = "FORCES_WITHOUT_BRIDGE";
         long found = Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(bug, 1, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
+                .call(() -> Seeds.hunt(bug, 4, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
 
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }

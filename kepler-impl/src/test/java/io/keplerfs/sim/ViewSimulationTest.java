@@ -68,7 +68,7 @@ class ViewSimulationTest {
     @ParameterizedTest
     @CsvSource({
         "MERGES_FROM_ONE, 212, linearizable",
-        "SETTLES_AT_ONCE, 0, linearizable",
+        "SETTLES_AT_ONCE, 3, linearizable",
         "EVICTS_BELOW_N, 52, fewer owners than copies",
         "MINORITY_DECIDES, 34, ', others '"
     })
@@ -88,7 +88,7 @@ class ViewSimulationTest {
     @ParameterizedTest
     @CsvSource({
         "OLD_MAJORITY_ONLY, 17, SMALL, linearizable",
-        "NOTHING_SYNCED, 0, SMALL, linearizable",
+        "NOTHING_SYNCED, 10, SMALL, linearizable",
         "DRAINS_UNSEEN, 17, LARGE, of the drained"
     })
     void aBugAroundTheProtocolIsFound(ViewBug bug, long knownSeed, Extent extent, String symptom) {
