@@ -309,6 +309,9 @@ class LayersTest {
             // Pauses between retries on the thread of a blocking caller. No node runs it.
             .and(DescribedPredicate.describe(
                     "not the retries of PartSender", type -> !type.getName().equals("io.keplerfs.PartSender$Retries")))
+            // Polls on the thread of a blocking caller, until its timeout. No node runs it.
+            .and(DescribedPredicate.describe(
+                    "not RepairWait", type -> !type.getName().equals("io.keplerfs.admin.RepairWait")))
             // Starts nodes for the tests of an application, and waits for them.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.junit..")))
             // Each runs blocking calls for the application on a thread of its own. No node runs them.

@@ -30,7 +30,6 @@ class MessageTextTest {
             "the JDK has no type for its limits",
             "ErrorReport.java",
             "shortens the text of a server for display",
-            "MirrorCopyActions.java", "chooses the layout of a finding",
             "RebuildCommand.java",
             "does not print the name of a file twice",
             "NodeSettings.java",

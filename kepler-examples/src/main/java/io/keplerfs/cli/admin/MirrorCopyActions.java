@@ -165,9 +165,7 @@ final class MirrorCopyActions {
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
         if (!finding.outcome().needsALook() && !isLater) {
             return;
-        } else if (!output.json()
-                && finding.key().equals(".kepler/claim")
-                && finding.detail().startsWith("the backup ")) {
+        } else if (!output.json() && finding.ofBackup()) {
             gaps++;
             output.line(finding.detail());
         } else if (output.json() || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {

@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.s3.bucket;
 
 import static com.google.common.base.Preconditions.checkState;
+import static io.keplerfs.text.S3Notes.LIFECYCLE_ROUND;
 
 import com.google.common.primitives.Longs;
 import io.keplerfs.BucketInfo;
@@ -39,9 +40,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LifecycleRounds implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LifecycleRounds.class);
-
-    /** The note of a bucket that has the start of its last round, in milliseconds. */
-    private static final String LAST_ROUND = "s3.lifecycle-round";
 
     private static final int ROUNDS_PER_DAY = 4;
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
@@ -85,18 +83,21 @@ public final class LifecycleRounds implements AutoCloseable {
         failedSteps = 0;
         attempt(
                 "all buckets",
-                () -> Waiting.forResult(withNote.apply(BucketDocument.LIFECYCLE.note, LAST_ROUND)).entrySet().stream()
-                        .takeWhile(bucket -> !walker.isShutdown())
-                        .filter(bucket -> isTime(bucket.getValue()))
-                        .map(Map.Entry::getKey)
-                        .forEach(name -> attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)))));
+                () ->
+                        Waiting.forResult(withNote.apply(BucketDocument.LIFECYCLE.note, LIFECYCLE_ROUND))
+                                .entrySet()
+                                .stream()
+                                .takeWhile(bucket -> !walker.isShutdown())
+                                .filter(bucket -> isTime(bucket.getValue()))
+                                .map(Map.Entry::getKey)
+                                .forEach(name -> attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)))));
         checkState(failedSteps == 0, "the rules of some buckets wait for the next round");
     }
 
     /** Returns when the walk has ended. */
     void walkIfDue(BucketInfo bucket) {
         if (BucketDocument.LIFECYCLE.text(bucket.settings()).isPresent()
-                && isTime(bucket.settings().notes().getOrDefault(LAST_ROUND, ""))) {
+                && isTime(bucket.settings().notes().getOrDefault(LIFECYCLE_ROUND, ""))) {
             attempt("bucket " + bucket.name(), () -> walk(bucket));
         }
     }
@@ -115,7 +116,8 @@ public final class LifecycleRounds implements AutoCloseable {
             settings = rules.afterRound(ExpiredHistory.of(settings), now.wall()).addTo(settings);
         }
         BucketInfo claimed = cluster.replaceSettings(
-                seen, settings.withNote(LAST_ROUND, Long.toString(now.wall().toEpochMilli())));
+                seen,
+                settings.withNote(LIFECYCLE_ROUND, Long.toString(now.wall().toEpochMilli())));
         new LifecycleWalk(cluster, claimed, rules, now, removers).run(ListOptions.MAX_PAGE_SIZE);
     }
 
