@@ -68,7 +68,7 @@ class UpgradeCommandTest {
         Result unknown = terminal.run("upgrade", "finnish");
 
         assertThat(unknown.exitCode()).isEqualTo(2);
-        assertThat(unknown.err()).contains("status, hold, resume or finish");
+        assertThat(unknown.err()).contains("finish, hold, resume, status");
         assertThat(upgrade.asked).containsExactly("hold", "resume", "finish");
     }
 
