@@ -30,13 +30,20 @@ final class WindowsCommandLine {
             return split(line).stream().skip(1).toList();
         }
         for (int i = 0; i < decoded.size(); i++) {
-            if (mayHaveLostCharacters(decoded.get(i), codePage)) {
+            if (mayHaveLostCharacters(decoded.get(i), codePage) && !isPattern(decoded, i)) {
                 throw new IllegalArgumentException(
                         "argument " + (i + 1) + " has a '?', which Java puts for each character that " + codePage
                                 + " lacks. Start kepler with its launcher bin\\kepler.cmd, which passes on all characters");
             }
         }
         return decoded;
+    }
+
+    /** There a question mark stands for any character, so it also matches a lost one. */
+    private static boolean isPattern(List<String> arguments, int index) {
+        String option = "--?(include|exclude|i?name)";
+        return arguments.get(index).matches(option + "=.*")
+                || (index > 0 && arguments.get(index - 1).matches(option));
     }
 
     private static boolean mayHaveLostCharacters(String argument, Charset codePage) {

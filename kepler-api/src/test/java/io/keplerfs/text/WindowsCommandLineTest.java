@@ -26,7 +26,8 @@ class WindowsCommandLineTest {
     @Test
     void withoutTheLauncherAQuestionMarkMayBeALostCharacter() {
         List<String> lost = List.of("rm", "photos/??.txt");
-        List<String> query = List.of("https://example.com/hook?token=1", "Müller");
+        List<String> query =
+                List.of("https://example.com/hook?token=1", "Müller", "--exclude=?.tmp", "--include", "a?");
 
         assertThatThrownBy(() -> WindowsCommandLine.arguments(lost, WESTERN))
                 .hasMessageContainingAll("argument 2", "kepler.cmd");

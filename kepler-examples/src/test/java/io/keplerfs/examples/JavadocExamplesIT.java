@@ -21,7 +21,6 @@ import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.admin.RepairStatus;
@@ -333,7 +332,7 @@ class JavadocExamplesIT {
 
     @Test
     void clusterAdmin() throws IOException {
-        ClusterAdmin admin = ClusterAdmin.of(node.cluster());
+        ClusterAdmin admin = node.cluster().admin();
         for (RepairStatus status : admin.repair().status().nodes()) {
             System.out.println(status.label() + " has to make " + status.copiesLeft() + " copies");
         }
@@ -344,7 +343,7 @@ class JavadocExamplesIT {
 
     @Test
     void nodeAdmin() throws IOException {
-        MetadataBackup backup = NodeAdmin.of(node).backup(directory.resolve("node-a.db"));
+        MetadataBackup backup = node.admin().backup(directory.resolve("node-a.db"));
         System.out.println("saved " + backup.registers() + " files and buckets in " + backup.file());
 
         assertThat(backup.file()).isRegularFile();

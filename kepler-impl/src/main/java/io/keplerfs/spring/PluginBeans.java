@@ -55,7 +55,15 @@ final class PluginBeans {
     }
 
     private <T> Optional<Supplier<T>> later(Class<T> type) {
-        return names(type).isEmpty() ? Optional.empty() : Optional.of(() -> only(type));
+        int count = names(type).size();
+        // Released applications may have several beans of the older SPIs, and have started without any.
+        boolean mayIgnore = type != ChunkStorage.class && type != Store.Factory.class;
+        return count == 0
+                        || (count > 1
+                                && mayIgnore
+                                && beans.getBeanProvider(type).getIfUnique() == null)
+                ? Optional.empty()
+                : Optional.of(() -> only(type));
     }
 
     private <T> T only(Class<T> type) {
@@ -69,7 +77,7 @@ final class PluginBeans {
     void warnOfUnused(KeplerOptions options) {
         unused(options)
                 .forEach(type -> log.warn(
-                        "the node does not use the {} {}, because another option takes its place, or the application builds its own KeplerOptions",
+                        "the node does not use the {} {}, because none of several is @Primary, another option takes its place, or the application builds its own KeplerOptions",
                         type.getCanonicalName(),
                         names(type)));
     }

@@ -92,8 +92,8 @@ class PluginBeansTest {
         ApplicationContextRunner two = one.withBean("second", SeedProvider.class, () -> second);
 
         assertTakes(first, one);
-        two.run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
-                .contains("SeedProvider", "[first, second]", "@Primary"));
+        two.run(context ->
+                assertThat(context.getBean(KeplerOptions.class).seedProvider()).isEmpty());
         assertTakes(
                 second,
                 two.withBean("choice", KeplerOptionsCustomizer.class, () -> options -> options.seedProvider(second)));

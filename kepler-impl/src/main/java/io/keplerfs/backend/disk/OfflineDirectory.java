@@ -12,6 +12,7 @@ import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.io.Closeable;
@@ -93,7 +94,7 @@ public final class OfflineDirectory implements Closeable {
      * @throws IOException if a node uses the directory, or if the path is none of these
      */
     public static OfflineDirectory open(Path source, long nowMillis) throws IOException {
-        if (Files.isRegularFile(source)) {
+        if (FileKinds.isFile(source)) {
             return new OfflineDirectory(source, false, null);
         }
         if (METADATA.stream().map(source::resolve).noneMatch(Files::exists) && hasChunks(source)) {
@@ -123,7 +124,7 @@ public final class OfflineDirectory implements Closeable {
     }
 
     public boolean isBackup() {
-        return Files.isRegularFile(source);
+        return FileKinds.isFile(source);
     }
 
     /** Whether this is a copy of chunks, without any metadata. */
@@ -232,7 +233,7 @@ public final class OfflineDirectory implements Closeable {
                     ? source.resolve(place).resolve(id.toString())
                     : ChunkFolders.find(source.resolve(place), id);
             try {
-                if (Files.isRegularFile(file) && Files.size(file) <= mostBytes) {
+                if (FileKinds.isFile(file) && Files.size(file) <= mostBytes) {
                     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
                     if (ChunkId.of(bytes).equals(id)) {
                         return Optional.of(bytes);

@@ -33,12 +33,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mockito.Mockito;
 
 class TargetLinkTest {
     @Test
     void allStreamsOfATargetShareItsBandwidth() throws Exception {
         AtomicLong nanos = new AtomicLong();
-        FollowClock clock = mock(FollowClock.class);
+        FollowClock clock = mock(FollowClock.class, Mockito.CALLS_REAL_METHODS);
         when(clock.nanoTime()).then(call -> nanos.get());
         doAnswer(call -> nanos.addAndGet(call.<Duration>getArgument(0).toNanos()))
                 .when(clock)

@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk.directory;
 
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.NodeId;
 import java.io.File;
 import java.io.IOException;
@@ -197,7 +198,7 @@ public final class DataDirectory {
     }
 
     private static List<Path> filesIn(Path directory) throws IOException {
-        return Directories.list(directory).stream().filter(Files::isRegularFile).toList();
+        return Directories.list(directory).stream().filter(FileKinds::isFile).toList();
     }
 
     /** Gives node.json of a new directory its final name. Everything else in the directory must be durable by then. */
