@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each environment variable that was released must still do something. A name in the help is not enough. */
+@Tag("long")
 class ReleasedVariablesTest {
     private static final String NODE = "node-variables";
     private static final String CLIENT = "client-variables";

@@ -28,9 +28,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Follows a bucket while owners are away, new owners come and tombstones are removed. */
+@Tag("long")
 class ChangeFeedTest {
     private VirtualCluster cluster = new VirtualCluster(3, VirtualNode.NO_PERIODIC_JOBS);
     private Optional<String> cursor = Optional.empty();

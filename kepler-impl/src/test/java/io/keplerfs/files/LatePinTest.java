@@ -12,9 +12,11 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks messages that overtake each other. */
+@Tag("long")
 class LatePinTest {
     /**
      * The node knew no reference of the upload when it was told to release them. It refuses the pin for two days, also

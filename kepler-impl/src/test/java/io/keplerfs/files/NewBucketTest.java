@@ -46,6 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletes a bucket and makes it anew, while its namesake has left something behind or is still being written. */
+@Tag("long")
 class NewBucketTest {
     private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
     private static final ListOptions ALL = ListOptions.prefix("");
@@ -140,7 +141,6 @@ class NewBucketTest {
                 .hasSize(1);
     }
 
-    @Tag("long")
     @Tag("busy")
     @Test
     void aFastWriteBelongsToTheBucketOfItsTimeAndAllElseIsFreed() {

@@ -20,9 +20,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what nodes see of files that they do not own, or not yet. */
+@Tag("long")
 class NonOwnerReadsTest {
     private static final int FILES = 12;
 

@@ -31,9 +31,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks when references are released and renewed. Runs whole nodes under virtual time, with days of ten minutes. */
+@Tag("long")
 class ReleaseTest {
     private static final RegisterKey FILE = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
     private static final ChunkId CHUNK = chunks(content(1)).get(0);

@@ -16,9 +16,11 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Turns versioning on while a node writes under the old settings. Runs whole nodes under virtual time. */
+@Tag("long")
 class VersioningStartTest {
 
     private static final byte[] SMALL = {1, 2, 3};

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests leases of embedded and remote holders that compete for the same lock. */
+@Tag("long")
 class LeaseClusterTest {
     private static final LeaseOptions ONCE =
             LeaseOptions.of("test", Duration.ofSeconds(10)).withPatience(Duration.ZERO);

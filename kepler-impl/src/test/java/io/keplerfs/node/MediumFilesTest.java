@@ -25,11 +25,13 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests up to which size a file is stored within its manifest. */
+@Tag("long")
 class MediumFilesTest {
     private static final int SMALL = 16 * 1024;
     private static final int MEDIUM = 64 * 1024;

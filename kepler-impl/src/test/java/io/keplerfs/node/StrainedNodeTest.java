@@ -34,6 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Tests a node whose threads meet errors, whose loop is blocked, or that gets more calls than it can run. */
 @Timeout(120)
 @Isolated("Awaitility reports uncaught errors to whichever test waits")
+@Tag("long")
 class StrainedNodeTest {
     private static final byte[] CONTENT = {1, 2, 3};
 
@@ -145,7 +146,6 @@ class StrainedNodeTest {
     }
 
     @Test
-    @Tag("long")
     void callsEndWhileTheLoopIsBlockedAndTheNodeGoesOnAfterwards() throws Exception {
         inside.loop().execute(release::join);
         PutOptions quick = PutOptions.defaults().withTimeout(Duration.ofSeconds(1));

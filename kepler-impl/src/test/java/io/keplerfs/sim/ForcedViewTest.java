@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dseeds=500}.
  */
 @Tag("busy")
+@Tag("long")
 class ForcedViewTest {
     private static final int SEEDS = Integer.getInteger("seeds", 6);
     private static final int SIZE = 5;
@@ -44,7 +45,6 @@ class ForcedViewTest {
         }
     }
 
-    @Tag("long")
     @Test
     void withoutTheBridgeItIsNot() {
         String bug = "FORCES_WITHOUT_BRIDGE";

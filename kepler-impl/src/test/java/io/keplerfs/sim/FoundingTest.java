@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Starts nodes that have no cluster yet, and counts their clusters. */
 @Tag("busy")
+@Tag("long")
 class FoundingTest {
     private static final int SEEDS = 200;
     private static final int SCHEDULES = Integer.getInteger("seeds", 50);
@@ -87,7 +88,6 @@ class FoundingTest {
         }
     }
 
-    @Tag("long")
     @Test
     void aSecondClusterIsFoundedIfVotesAreTakenBack() {
         String bug = "TAKES_VOTES_BACK";

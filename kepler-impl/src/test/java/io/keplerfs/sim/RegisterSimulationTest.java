@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @ExtendWith(QuietRegisters.class)
 @Tag("seeds")
+@Tag("long")
 class RegisterSimulationTest {
     private static final long SEEDS = Seeds.count(60);
     private static final long SEED = Long.getLong("seed", -1);
@@ -77,7 +78,6 @@ class RegisterSimulationTest {
         }
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({
         "RETRY_WITHOUT_MEMORY, 2",
@@ -102,7 +102,6 @@ class RegisterSimulationTest {
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({"ACK_BEFORE_DURABLE, 4", "PROMISE_DROPPED, 0", "MEMORY_DROPPED, 12"})
     void aBugOfTheDisksIsFound(DiskBug bug, long knownSeed) {
@@ -115,7 +114,6 @@ class RegisterSimulationTest {
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({"OLD_MAJORITY_ONLY, 56", "ONE_OLD_OWNER, 397", "HEEDS_PROMISES, 88"})
     void aBugOfTheMoveIsFound(TransferBug bug, long knownSeed) {

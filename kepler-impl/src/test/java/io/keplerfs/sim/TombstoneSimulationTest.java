@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs {@link RegisterSimulation} with tombstones that are removed after seconds, while clients delete and create. */
 @ExtendWith(QuietRegisters.class)
 @Tag("seeds")
+@Tag("long")
 class TombstoneSimulationTest {
     private static final long SEEDS = Seeds.count(30);
     private static final long SEEDS_TO_FIND_A_BUG = 3_000;
@@ -29,7 +30,6 @@ class TombstoneSimulationTest {
         assertThat(removedTombstones).isGreaterThan((int) SEEDS / 12);
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 5"})
     void aTombstoneDroppedTooSoonIsFound(String bug, long knownSeed) {

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells scenarios of views that random runs meet too rarely. */
 @Tag("busy")
+@Tag("long")
 class ViewScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(5);
     private static final Duration NEVER = Duration.ofDays(1);
@@ -81,7 +82,6 @@ class ViewScenarioTest {
         assertThat(readAfterALateEntry()).isEqualTo("late");
     }
 
-    @Tag("long")
     @Test
     void aWriteIsLostIfOwnersAreMergedFromBeforeTheyHaveEntered() {
         assertThat(Patch.named("SERVES_BEFORE_ENTERING").plant().call(ViewScenarioTest::readAfterALateEntry))
@@ -115,7 +115,6 @@ class ViewScenarioTest {
         assertThat(readAfterForcing()).isEqualTo("kept");
     }
 
-    @Tag("long")
     @Test
     void withoutTheBridgeAForcedViewLosesTheDataOfOneSurvivor() {
         assertThat(Patch.named("FORCES_WITHOUT_BRIDGE").plant().call(ViewScenarioTest::readAfterForcing))

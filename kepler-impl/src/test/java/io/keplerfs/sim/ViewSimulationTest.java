@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code -Dseeds=2000}. One seed again, with its story printed: {@code -Dseed=4711}.
  */
 @Tag("seeds")
+@Tag("long")
 class ViewSimulationTest {
     private static final long SEEDS = Seeds.count(25);
     private static final long SEED = Long.getLong("seed", -1);
@@ -64,7 +65,6 @@ class ViewSimulationTest {
     }
 
     /** Bugs that random runs find too rarely have a scenario in {@link ViewScenarioTest} or {@link FoundingTest}. */
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({
         "MERGES_FROM_ONE, 212, linearizable",
@@ -84,7 +84,6 @@ class ViewSimulationTest {
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({
         "OLD_MAJORITY_ONLY, 17, SMALL, linearizable",

@@ -7,10 +7,12 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.cli.Terminal;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the status that a new user sees first. */
+@Tag("long")
 class SingleNodeStatusTest {
     private static final Duration START = Duration.ofMinutes(1);
 

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs cat, du, find, tree and watch against a real node. */
+@Tag("long")
 class BrowseCommandsTest {
     private static final String SECRET = "a secret that is long enough for a cluster";
 
@@ -240,7 +241,6 @@ class BrowseCommandsTest {
     }
 
     @Test
-    @Tag("long")
     void aTreeGoesOnOverPages() throws IOException {
         List<String> names = IntStream.rangeClosed(0, ListOptions.prefix("").pageSize())
                 .mapToObj(number -> (10_000 + number) + (number % 100 == 99 ? "/" : ""))
@@ -320,7 +320,6 @@ class BrowseCommandsTest {
     }
 
     @ParameterizedTest
-    @Tag("long")
     @ValueSource(booleans = {false, true})
     void aWatchLosesNoChangeWhileItFindsItsStart(boolean isOlderRelease) throws IOException {
         Bucket filled = newBucket(
@@ -366,7 +365,6 @@ class BrowseCommandsTest {
     }
 
     @Test
-    @Tag("long")
     void watchGoesOnThroughAnotherNode() throws Exception {
         try (KeplerTestCluster nodes = KeplerTestCluster.start(3, options -> options.httpPort(0))) {
             Bucket bucket = nodes.node(2).cluster().createBucket("docs");
@@ -386,7 +384,6 @@ class BrowseCommandsTest {
     }
 
     @ParameterizedTest
-    @Tag("long")
     @ValueSource(strings = {"kepler://", "s3://"})
     void everyCommandTakesAScheme(String scheme, @TempDir Path work) throws IOException {
         Files.writeString(work.resolve("a"), "text");

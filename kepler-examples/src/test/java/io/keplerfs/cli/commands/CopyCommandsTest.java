@@ -10,9 +10,11 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.Terminal;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code cp}, {@code mv} and {@code uploads} against a real node. */
+@Tag("long")
 class CopyCommandsTest {
     @Test
     void filesAreCopiedAndRenamedButNeverLost() throws IOException {

@@ -19,12 +19,14 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A command that fails after a change does not report that nothing changed. */
+@Tag("long")
 class ChangesTest {
     private static final String SECRET = "a secret of the cluster of this test";
 

@@ -26,10 +26,12 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a store notices a damaged copy, quarantines it, never serves it, and accepts another copy in its place. */
+@Tag("long")
 class DamagedChunkTest {
     private static final int SIZE = 200_000;
 

@@ -18,10 +18,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which steps reach the disk, and in which order, before a caller gets an acknowledgement. */
+@Tag("long")
 class DurabilityTest {
     @TempDir
     private Path temporary;

@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a missing disk does not make every copy count as lost. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "an open database cannot be moved or deleted")
+@Tag("long")
 class MissingDiskTest {
     private static final int SIZE = 1_000;
     private static final Pin PIN = new Pin(new VersionId(new UUID(1, 2)), "photos", "cat");

@@ -28,12 +28,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a store opens data directories of every earlier schema and lists their registers like new ones. */
+@Tag("long")
 class SchemaStepsTest {
     private static final VersionId WRITE = new VersionId(new UUID(3, 4));
 

@@ -25,10 +25,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a file with repeated read errors is replaced, and that a disk with errors everywhere counts as a lost disk. */
+@Tag("long")
 class UnreadableChunkTest {
     private static final int SIZE = 1_000;
     private static final int CHUNKS = 20;

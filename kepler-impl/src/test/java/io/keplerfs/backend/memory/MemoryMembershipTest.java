@@ -3,7 +3,9 @@ package io.keplerfs.backend.memory;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.contract.MembershipContract;
 import io.keplerfs.values.MemberState;
+import org.junit.jupiter.api.Tag;
 
+@Tag("long")
 class MemoryMembershipTest extends MembershipContract {
     private final MemoryNetwork network = MemoryNetworkTest.network();
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("busy")
+@Tag("long")
 class DetectorTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -147,7 +148,6 @@ class DetectorTest {
     }
 
     @Test
-    @Tag("long")
     void deadMembersAreForgottenAfterADay() {
         List<GossipNode> nodes = network.cluster(3);
         nodes.get(2).crash();

@@ -18,8 +18,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class GossipCodecTest {
     private static final Optional<UUID> CLUSTER = Optional.of(new UUID(0xaaaa_bbbb_cccc_4dddL, 0x8eee_ffff_0000_1111L));
     private static final MemberInfo SENDER = NumberedMembers.member(1, MemberState.ALIVE, 1_700_000_000_000L);

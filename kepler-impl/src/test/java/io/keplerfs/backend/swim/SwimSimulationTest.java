@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks all invariants in all scenarios. {@code -Dseeds=N} runs more seeds, {@code -Dseed=S} one. */
 @Tag("seeds")
+@Tag("long")
 class SwimSimulationTest {
     private static final int FEW = 8;
 
@@ -21,7 +22,6 @@ class SwimSimulationTest {
     }
 
     /** Proves that a seed repeats a run exactly. */
-    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void aSeedGivesTheSameEventsAgain(GossipScenario scenario) {

@@ -4,7 +4,9 @@ import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.contract.TransportContract;
 import java.security.SecureRandom;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
+@Tag("long")
 class TcpTransportContractTest extends TransportContract {
     @Override
     protected Transport newTransport() {

@@ -45,9 +45,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A restore that reports success has all files, whatever has happened to the target. */
+@Tag("long")
 class BackupIndexTest {
     private static final RestoreOptions CURRENT = RestoreOptions.defaults();
 

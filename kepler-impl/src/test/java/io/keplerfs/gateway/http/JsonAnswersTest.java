@@ -37,6 +37,7 @@ import mockwebserver3.RecordedRequest;
 import okhttp3.Headers;
 import okhttp3.MediaType;
 import okhttp3.RequestBody;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * different releases talk to each other. So a recording may gain fields, and each new field must be one that the client can miss.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the recorded answers have a path of Unix")
+@Tag("long")
 class JsonAnswersTest {
     private static final ListOptions ALL = ListOptions.prefix("");
     private static final String UPLOAD = "/v1/uploads/box/a?upload=" + UPLOAD_ID;

@@ -48,12 +48,14 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the remote client with a real gateway before a fake cluster. */
+@Tag("long")
 class RemoteClientTest {
     private final GatewayFixture fixture = new GatewayFixture();
     private final KeplerCluster remote = RemoteCluster.connect(

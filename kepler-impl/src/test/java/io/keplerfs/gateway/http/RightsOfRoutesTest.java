@@ -10,9 +10,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls each route with each right. A new route fails the test until {@link #needed} says who may call it. */
+@Tag("long")
 class RightsOfRoutesTest {
     private static String needed(String path, boolean reads) {
         return switch (path) {

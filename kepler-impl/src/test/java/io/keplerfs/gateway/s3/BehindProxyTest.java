@@ -23,12 +23,14 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** The test plays the proxy. */
+@Tag("long")
 class BehindProxyTest {
     private static final String SECRET = "the-secret-key-of-the-app";
     private static final String[] FORWARDED = {

@@ -13,11 +13,13 @@ import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every content of this test is the nine digits for which each CRC has a known value. */
+@Tag("long")
 class ChecksumsTest {
     private static final byte[] DIGITS = "123456789".getBytes(US_ASCII);
     private static final String CRC32 = "y/Q5Jg==";

@@ -70,6 +70,7 @@ import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -85,6 +86,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ParameterizedClass
 @EnumSource(ReleasedClusterTest.Fixture.class)
+@Tag("long")
 class ReleasedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");

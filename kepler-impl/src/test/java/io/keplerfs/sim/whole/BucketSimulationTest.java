@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link BucketSimulation}. {@code -Dseed=4711} replays one seed. */
 @Tag("seeds")
+@Tag("long")
 class BucketSimulationTest {
     private static final long SEED = Long.getLong("seed", -1);
     private static final long SEEDS_TO_FIND_A_BUG = 40;
@@ -25,7 +26,6 @@ class BucketSimulationTest {
                 .isEmpty();
     }
 
-    @Tag("long")
     @Tag("busy")
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """

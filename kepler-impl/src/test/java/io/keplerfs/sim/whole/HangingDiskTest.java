@@ -15,9 +15,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The disk of one node hangs, or fails for good. Two healthy owners are left. */
+@Tag("long")
 class HangingDiskTest {
     private static final Duration NOTICED_WITHIN = Duration.ofSeconds(30);
 

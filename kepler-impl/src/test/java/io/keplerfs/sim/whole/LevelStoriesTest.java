@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tells step by step how whole simulated nodes are updated, go back, and raise their format level. */
+@Tag("long")
 class LevelStoriesTest {
     private static final Release OLD = Release.FIRST;
     private static final Release NEW = Release.THIS;

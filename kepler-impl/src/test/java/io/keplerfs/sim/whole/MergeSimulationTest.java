@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs some seeds of {@link MergeSimulation}. {@code -Dseed=4711} replays one seed and prints its events. */
 @Tag("seeds")
+@Tag("long")
 class MergeSimulationTest {
     private static final long SEEDS = Seeds.count(2);
     private static final long SEED = Long.getLong("seed", -1);

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link MirrorSimulation}. {@code -Dseed=4711} replays one seed. */
 @Tag("seeds")
+@Tag("long")
 class MirrorSimulationTest {
     private static final long SEED = Long.getLong("seed", -1);
     private static final long SEEDS_TO_FIND_A_BUG = 40;
@@ -39,7 +40,6 @@ class MirrorSimulationTest {
         assertThat(violations).isEmpty();
     }
 
-    @Tag("long")
     @Tag("busy")
     @ParameterizedTest
     @CsvSource(

@@ -23,11 +23,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member without data does while the cluster changes around it, in virtual time. */
+@Tag("long")
 class NonOwnerStoriesTest {
     private static final String LARGE = "x".repeat(2 * WholeNode.CHUNK);
 

@@ -11,10 +11,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares an index with a map, through merges, new heads, takeovers and requests that fail before or after their effect. */
+@Tag("long")
 class IndexWriterTest {
     private static final Coverage WHOLE = new Coverage(true, 1, 1, false);
 

@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what the rights of keys allow, and that no operation forgets to ask. */
+@Tag("long")
 class PermissionsTest {
     private static final S3Client READER = withRights("reader", Right.READ);
     private static final S3Client WRITER = withRights("writer", Right.WRITE);
