@@ -19,6 +19,7 @@ import io.keplerfs.cli.admin.WebhookCommand;
 import io.keplerfs.cli.bench.BenchCommand;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.CatCommand;
+import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.commands.CompletionCommand;
 import io.keplerfs.cli.commands.ConflictsCommand;
 import io.keplerfs.cli.commands.Conversions;
@@ -86,7 +87,7 @@ import picocli.CommandLine.Spec;
             "  kepler node --help           start a node",
             "'kepler COMMAND --help' shows the options and examples of a command."
         })
-public final class Kepler implements Runnable {
+public final class Kepler implements Runnable, ClusterCommand.Parent {
 
     /** Wide enough for the examples. */
     private static final int HELP_WIDTH = 110;
@@ -94,7 +95,16 @@ public final class Kepler implements Runnable {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    private Kepler() {}
+    private final CommandEnvironment environment;
+
+    private Kepler(CommandEnvironment environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public CommandEnvironment environment() {
+        return environment;
+    }
 
     public static void main(String[] given) {
         // Without a locale, these streams would print question marks in names.
@@ -138,44 +148,44 @@ public final class Kepler implements Runnable {
                 Stream.of(
                         new DemoCommand(environment),
                         NodeCommand.spec(environment),
-                        new PutCommand(environment),
-                        new GetCommand(environment),
-                        new SyncCommand(environment),
-                        new LsCommand(environment),
-                        new CatCommand(environment),
-                        new DuCommand(environment),
-                        new FindCommand(environment),
-                        new TreeCommand(environment),
-                        new WatchCommand(environment),
-                        new CpCommand(environment),
-                        new MvCommand(environment),
-                        new RmCommand(environment),
-                        new UploadsCommand(environment),
-                        new StatCommand(environment),
-                        new VersionsCommand(environment),
-                        new RestoreCommand(environment),
-                        new ConflictsCommand(environment),
-                        new LockCommand(environment),
-                        new GcCommand(environment),
-                        new StatusCommand(environment),
-                        new RepairCommand(environment),
-                        new ScrubCommand(environment),
-                        new OwnersCommand(environment),
-                        new DrainCommand(environment),
-                        new ShrinkCommand(environment),
-                        new EvictCommand(environment),
-                        new ForceViewCommand(environment),
-                        new UpgradeCommand(environment),
-                        new MbCommand(environment),
-                        new RbCommand(environment),
-                        new BucketsCommand(environment),
-                        new AccessCommand(environment),
+                        new PutCommand(),
+                        new GetCommand(),
+                        new SyncCommand(),
+                        new LsCommand(),
+                        new CatCommand(),
+                        new DuCommand(),
+                        new FindCommand(),
+                        new TreeCommand(),
+                        new WatchCommand(),
+                        new CpCommand(),
+                        new MvCommand(),
+                        new RmCommand(),
+                        new UploadsCommand(),
+                        new StatCommand(),
+                        new VersionsCommand(),
+                        new RestoreCommand(),
+                        new ConflictsCommand(),
+                        new LockCommand(),
+                        new GcCommand(),
+                        new StatusCommand(),
+                        new RepairCommand(),
+                        new ScrubCommand(),
+                        new OwnersCommand(),
+                        new DrainCommand(),
+                        new ShrinkCommand(),
+                        new EvictCommand(),
+                        new ForceViewCommand(),
+                        new UpgradeCommand(),
+                        new MbCommand(),
+                        new RbCommand(),
+                        new BucketsCommand(),
+                        new AccessCommand(),
                         new ProfileCommand(environment),
-                        new LinkCommand(environment),
-                        new KeysCommand(environment),
-                        new MirrorCommand(environment),
-                        new WebhookCommand(environment),
-                        new BackupCommand(environment),
+                        new LinkCommand(),
+                        new KeysCommand(),
+                        new MirrorCommand(),
+                        new WebhookCommand(),
+                        new BackupCommand(),
                         new RebuildCommand(environment),
                         new BenchCommand(environment),
                         new PrepareCommand(environment, Kepler::commands),
@@ -183,7 +193,7 @@ public final class Kepler implements Runnable {
     }
 
     private static CommandLine commands(CommandEnvironment environment, Stream<?> subcommands) {
-        CommandLine kepler = new CommandLine(new Kepler());
+        CommandLine kepler = new CommandLine(new Kepler(environment));
         subcommands.forEach(kepler::addSubcommand);
         kepler.getCommandSpec().preprocessor(new ArgumentOrder());
         addStandardHelp(kepler);

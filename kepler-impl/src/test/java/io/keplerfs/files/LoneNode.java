@@ -7,6 +7,7 @@ import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ChunkWriter;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkBufferPool;
@@ -29,8 +30,8 @@ public final class LoneNode {
         Rpc rpc = new SimNetwork(world, SimNetwork.Weather.FINE).attach(store.nodeId(), loop);
         CompletableFuture<HybridClock> clock = HybridClock.open(loop, store, store.nodeId());
         world.runUntil(clock::isDone, Duration.ofSeconds(1));
-        Views views = new Views(loop, rpc, store);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
+        Views views = new Views(loop, rpc, store, Release.THIS, true);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of, Long.MAX_VALUE);
         Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.MOST);
         NodeContext node = new NodeContext(
                 loop,

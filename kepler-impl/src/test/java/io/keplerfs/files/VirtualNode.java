@@ -33,6 +33,7 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewPolicy;
@@ -128,13 +129,14 @@ public final class VirtualNode {
         direct = true;
         process = new SimProcess(world.loop(), skewMillis);
         rpc = world.network().attach(info.id(), process);
-        views = new Views(process, rpc, store);
+        views = new Views(process, rpc, store, Release.THIS, true);
         views.load();
         ReplicationQueue queue = new ReplicationQueue(
                 process,
                 rpc,
                 store,
-                () -> views.ownership().map(Ownership::allMembers).orElse(Set.of()));
+                () -> views.ownership().map(Ownership::allMembers).orElse(Set.of()),
+                Long.MAX_VALUE);
         ReplacedVersionCleanup replaced = new ReplacedVersionCleanup(rpc, views, queue);
         Run run = Run.begin(store, ++runs).join();
         new AcceptorServer(rpc, store, views, replaced, new HiddenValues(views), Optional.of(run)).start();

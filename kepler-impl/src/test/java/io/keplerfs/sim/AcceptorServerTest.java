@@ -9,6 +9,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.AcceptorServer;
 import io.keplerfs.cluster.register.OwnershipStageGate;
+import io.keplerfs.cluster.register.ReplacedValueListener;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.sim.SimNetwork.Weather;
@@ -21,6 +22,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -54,7 +56,14 @@ class AcceptorServerTest {
                 ahead.add(peer + " " + stage);
             }
         };
-        new AcceptorServer(ownerRpc, store, gate).start();
+        new AcceptorServer(
+                        ownerRpc,
+                        store,
+                        gate,
+                        ReplacedValueListener.IGNORED,
+                        (anyKey, anyValue) -> false,
+                        Optional.empty())
+                .start();
         enter(6);
     }
 

@@ -63,7 +63,7 @@ class FoundingTest {
             process = new SimProcess(loop, 0);
             Rpc rpc = network.attach(id, process);
             SimStore store = new SimStore(loop, id, SLOW_DISK_NANOS, Set.of(), row -> {});
-            views = new Views(process, rpc, store, release);
+            views = new Views(process, rpc, store, release, true);
             founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
             process.execute(founding::start);
         }

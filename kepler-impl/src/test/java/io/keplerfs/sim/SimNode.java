@@ -4,6 +4,7 @@ import io.keplerfs.cluster.register.AcceptorServer;
 import io.keplerfs.cluster.register.DamagedRegisters;
 import io.keplerfs.cluster.register.OwnerSets;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.ReplacedValueListener;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.rpc.Rpc;
@@ -11,6 +12,7 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -85,7 +87,9 @@ final class SimNode implements SimHost {
         rpc = world.network().attach(id, process);
         SimOwnership own = new SimOwnership(world.script(), process, rpc, store);
         own.start();
-        new AcceptorServer(rpc, store, own).start();
+        new AcceptorServer(
+                        rpc, store, own, ReplacedValueListener.IGNORED, (anyKey, anyValue) -> false, Optional.empty())
+                .start();
         SimProcess life = process;
         HybridClock.open(life, store, id)
                 .thenAccept(clock -> registers = new Registers(life, rpc, clock, own, world.roundTimeout()));

@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.AcceptorServer;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.OwnerSets;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.ReplacedValueListener;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.Drain;
@@ -22,6 +23,7 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewPolicy;
@@ -123,12 +125,14 @@ final class ViewNode implements SimHost {
         SimProcess life = new SimProcess(world.loop(), skewMillis);
         process = life;
         Rpc rpc = world.network().attach(info.id(), life);
-        Views own = new Views(life, rpc, store);
+        Views own = new Views(life, rpc, store, Release.THIS, true);
         store.whileStarting(own::load);
         own.ownership().ifPresent(known -> world.knows(this, known));
         own.onChange(known -> world.knows(this, known));
         views = own;
-        new AcceptorServer(rpc, store, own).start();
+        new AcceptorServer(
+                        rpc, store, own, ReplacedValueListener.IGNORED, (anyKey, anyValue) -> false, Optional.empty())
+                .start();
         rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> responder.fail("still starting"));
         RegisterTransfer transfer =
                 new RegisterTransfer(life, world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc, store, own);
@@ -164,7 +168,7 @@ final class ViewNode implements SimHost {
                 }
             });
         }
-        ReplicationQueue noChunks = new ReplicationQueue(life, rpc, store, Set::of);
+        ReplicationQueue noChunks = new ReplicationQueue(life, rpc, store, Set::of, Long.MAX_VALUE);
         Bandwidth bandwidth = new Bandwidth(life, 1 << 20);
         ChunkHandoff handoff = new ChunkHandoff(life, rpc, store, noChunks, own, bandwidth);
 

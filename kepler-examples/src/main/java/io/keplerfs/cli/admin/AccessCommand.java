@@ -11,7 +11,6 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.ClusterCommand;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
 import java.io.IOException;
@@ -44,10 +43,6 @@ import picocli.CommandLine.Parameters;
         })
 public final class AccessCommand extends ClusterCommand {
     private static final Gson GSON = new Gson();
-
-    public AccessCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Command(name = "list", description = "Shows all keys, without their secrets.")
     int list() throws IOException {

@@ -7,7 +7,6 @@ import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
@@ -31,10 +30,6 @@ public final class BackupCommand extends ClientCommand {
 
     @Option(names = "--to", required = true, paramLabel = "FILE", description = "File to write. It must not exist.")
     private Path to = Path.of("");
-
-    public BackupCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {

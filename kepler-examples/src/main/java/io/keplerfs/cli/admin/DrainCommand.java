@@ -3,7 +3,6 @@ package io.keplerfs.cli.admin;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.util.Optional;
@@ -37,20 +36,14 @@ public final class DrainCommand extends ViewCommand {
             description = "Cancel the drain. A node that was drained and removed becomes a member again.")
     private boolean cancel;
 
-    public DrainCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (wait && cancel) {
-            throw new IllegalArgumentException("--wait and --cancel cannot be used together");
-        }
+        require(!wait || !cancel, "--wait and --cancel cannot be used together");
     }
 
     @Override
     void change(ClusterViews views) throws IOException {
-        NodeId id = find(views.status(), node);
+        NodeId id = views.status().find(node);
         if (cancel) {
             views.cancelDrain(id);
             return;

@@ -1,7 +1,6 @@
 package io.keplerfs.cli.admin;
 
 import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.cli.console.CommandEnvironment;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -18,12 +17,8 @@ public final class EvictCommand extends ViewCommand {
     @Parameters(paramLabel = "NODE", description = "Label or id of the node.")
     private String node = "";
 
-    public EvictCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     void change(ClusterViews views) throws IOException {
-        views.evict(find(views.status(), node));
+        views.evict(views.status().find(node));
     }
 }

@@ -8,7 +8,6 @@ import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.commands.Conversions;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.text.BucketAndKey;
@@ -24,10 +23,6 @@ import picocli.CommandLine.Parameters;
 /** The actions that mirrors and webhooks share. */
 @Command
 abstract class FollowerCommand extends ClusterCommand {
-    FollowerCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     /** Names one follower. */
     static final class Names {
         @Parameters(

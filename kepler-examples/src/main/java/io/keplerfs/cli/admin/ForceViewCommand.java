@@ -6,7 +6,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.values.NodeId;
@@ -42,17 +41,12 @@ public final class ForceViewCommand extends ViewCommand {
     @Option(names = "--i-accept-data-loss", description = "Required confirmation.")
     private boolean accepted;
 
-    public ForceViewCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (!accepted) {
-            throw new IllegalArgumentException(
-                    "this loses all data that only the lost nodes had. Read docs/operating/recovery.md, then add "
-                            + "--i-accept-data-loss");
-        }
+        require(
+                accepted,
+                "this loses all data that only the lost nodes had. Read docs/operating/recovery.md, then add "
+                        + "--i-accept-data-loss");
     }
 
     @Override
@@ -82,7 +76,7 @@ public final class ForceViewCommand extends ViewCommand {
         List<NodeId> nodes = new ArrayList<>();
         for (String name : survivors) {
             try {
-                nodes.add(find(view, name));
+                nodes.add(view.find(name));
             } catch (NotFoundException unknown) {
                 throw new NotFoundException(
                         unknown.getMessage() + ". Run the command on a survivor, not on a replacement");

@@ -6,7 +6,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.commands.ClientCommand;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -35,15 +34,11 @@ public final class GcCommand extends ClientCommand {
     @Parameters(index = "1", paramLabel = "CHUNK", description = "SHA-256 of the chunk, 64 hexadecimal digits.")
     private String chunk = "";
 
-    public GcCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (!chunk.matches("[0-9a-fA-F]{64}")) {
-            throw new IllegalArgumentException("'" + chunk + "' is no chunk. Give its SHA-256, 64 hexadecimal digits");
-        }
+        require(
+                chunk.matches("[0-9a-fA-F]{64}"),
+                "'" + chunk + "' is no chunk. Give its SHA-256, 64 hexadecimal digits");
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClusterCommand;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
@@ -26,10 +25,6 @@ abstract class JobsCommand extends ClusterCommand {
             scope = ScopeType.INHERIT,
             description = "Labels or ids of the nodes. Default: all nodes.")
     private List<String> nodes = new ArrayList<>();
-
-    JobsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     /** Starts, pauses or resumes a job. */
     interface Order {
@@ -69,7 +64,7 @@ abstract class JobsCommand extends ClusterCommand {
         if (!nodes.isEmpty()) {
             ViewStatus view = admin.views().status();
             for (String name : nodes) {
-                ids.add(ViewCommand.find(view, name));
+                ids.add(view.find(name));
             }
         }
         return ids.toArray(NodeId[]::new);

@@ -6,7 +6,6 @@ import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.ClusterCommand;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Table;
 import io.keplerfs.text.Words;
@@ -35,10 +34,6 @@ import picocli.CommandLine.Parameters;
             "  kepler keys list                   show fingerprints (secrets are never shown)"
         })
 public final class KeysCommand extends ClusterCommand {
-
-    public KeysCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Command(name = "list", description = "Shows the fingerprints of the secrets.")
     int list(@Parameters(hidden = true, arity = "0..1", defaultValue = "") String surplus) throws IOException {

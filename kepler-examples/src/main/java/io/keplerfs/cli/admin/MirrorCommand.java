@@ -5,7 +5,6 @@ import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.cli.commands.Conversions;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
@@ -41,10 +40,6 @@ public final class MirrorCommand extends FollowerCommand implements ErrorReport.
     private static final int SECONDS_TO_WATCH = 5;
 
     private final MirrorCopyActions copies = new MirrorCopyActions();
-
-    public MirrorCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Command(name = "add", description = "Copies all files, and then each change.")
     int add(

@@ -10,7 +10,6 @@ import io.keplerfs.admin.ChunkReport.Copy;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.commands.FilePath;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -53,10 +52,6 @@ public final class OwnersCommand extends ClientCommand {
             paramLabel = "COUNT",
             description = "Maximum number of chunks to show, up to 1000. Default: 100.")
     private int limit = 100;
-
-    public OwnersCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -5,7 +5,6 @@ import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairWait;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.text.SizeText;
 import io.keplerfs.text.Words;
@@ -46,10 +45,6 @@ public final class RepairCommand extends JobsCommand {
     private boolean wait;
 
     private String lastNote = "";
-
-    public RepairCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Command(name = "status", description = "Shows missing replicas, and the state of every job.")
     int status() throws IOException {

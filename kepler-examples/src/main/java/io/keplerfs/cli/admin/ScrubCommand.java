@@ -4,7 +4,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
@@ -23,10 +22,6 @@ import picocli.CommandLine.Command;
             "  kepler scrub pause"
         })
 public final class ScrubCommand extends JobsCommand {
-    public ScrubCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Command(name = "status", description = "Shows the progress of every node.")
     int status() throws IOException {
         return showStatus();

@@ -3,7 +3,6 @@ package io.keplerfs.cli.admin;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,16 +27,12 @@ public final class ShrinkCommand extends ViewCommand {
             description = "Labels or ids of the nodes that stay.")
     private List<String> keep = new ArrayList<>();
 
-    public ShrinkCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     void change(ClusterViews views) throws IOException {
         ViewStatus view = views.status();
         List<NodeId> kept = new ArrayList<>();
         for (String name : keep) {
-            kept.add(find(view, name.strip()));
+            kept.add(view.find(name.strip()));
         }
         views.drainAllBut(kept);
         output().changes().add("begun to drain the other nodes");

@@ -13,7 +13,6 @@ import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClientCommand;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -57,10 +56,6 @@ public final class StatusCommand extends ClientCommand {
                     "First wait until this many nodes own data, and any one of them can be stopped without losing a "
                             + "file or refusing a write. Returns at once if the answering node was drained, and fails if it needs a restart.")
     private int redundantNodes;
-
-    public StatusCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {

@@ -5,7 +5,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.cli.commands.ClusterCommand;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Table;
 import java.io.IOException;
@@ -27,10 +26,6 @@ import picocli.CommandLine.Command;
             "  kepler upgrade finish   raise the level now, which rules out a downgrade"
         })
 public final class UpgradeCommand extends ClusterCommand {
-    public UpgradeCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Command(name = "status", description = "Shows the level, and what it waits for.")
     int status() throws IOException {
         return connected(cluster -> show(ClusterAdmin.of(cluster).upgrade().status()));

@@ -6,7 +6,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.text.Words;
 import java.io.IOException;
@@ -34,10 +33,6 @@ import picocli.CommandLine.Option;
             "  kepler webhook remove photos thumbnails"
         })
 public final class WebhookCommand extends FollowerCommand {
-    public WebhookCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Command(name = "add", description = "Posts events from now on, or replaces the filters of a webhook.")
     int add(@Mixin Names names, @Mixin EventFlags flags) throws IOException {
         List<EventFilter> filters = flags.filters();

@@ -10,7 +10,6 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
@@ -105,10 +104,6 @@ public final class BucketsCommand extends ClientCommand {
             converter = Conversions.BucketName.class,
             description = "Count this bucket now, which lists all its versions.")
     private List<String> toCount = new ArrayList<>();
-
-    public BucketsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -6,7 +6,6 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.text.RangeText;
@@ -63,16 +62,10 @@ public final class CatCommand extends ClientCommand {
     @Option(names = "--consistency", paramLabel = "LEVEL", description = "quorum (default) or local.")
     private Consistency consistency = Consistency.QUORUM;
 
-    public CatCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
         files.forEach(FilePath::requireKey);
-        if (version.isPresent() && files.size() > 1) {
-            throw new IllegalArgumentException("--version is for one file");
-        }
+        require(version.isEmpty() || files.size() <= 1, "--version is for one file");
         part();
     }
 

@@ -1,7 +1,6 @@
 package io.keplerfs.cli.commands;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
@@ -9,10 +8,6 @@ import java.util.concurrent.Callable;
 
 /** Runs a command without actions, with a connection to a running cluster. */
 public abstract class ClientCommand extends ClusterCommand implements Callable<Integer> {
-    public ClientCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public Integer call() throws IOException {
         check();

@@ -15,11 +15,14 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
 
 /** Connects a command, or each of its actions, to a running cluster. */
@@ -51,10 +54,12 @@ public abstract class ClusterCommand {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
 
-    private final CommandEnvironment environment;
+    @ParentCommand
+    private @Nullable Parent parent;
 
-    public ClusterCommand(CommandEnvironment environment) {
-        this.environment = environment;
+    /** The command above, which has the environment of all commands. */
+    public interface Parent {
+        CommandEnvironment environment();
     }
 
     /** What an action does with the cluster. */
@@ -77,9 +82,9 @@ public abstract class ClusterCommand {
 
     protected int exitCodeOf(CallWithCode call) throws IOException {
         Optional<Profile> profile = chooseProfile();
-        CommandEnvironment.Connector connector = environment.connector();
+        CommandEnvironment.Connector connector = environment().connector();
         try (KeplerCluster cluster =
-                profile.isPresent() ? connector.connect(profile.get()) : connector.connect(urls(url, environment))) {
+                profile.isPresent() ? connector.connect(profile.get()) : connector.connect(urls(url, environment()))) {
             return call.run(cluster);
         } catch (Output.ReaderGoneException enough) {
             return ExitCode.OK.code();
@@ -93,15 +98,15 @@ public abstract class ClusterCommand {
             throw new IllegalArgumentException(
                     "--url is empty, perhaps because a variable is not set. Give an address, or leave it out");
         } else if (profileName.isPresent()) {
-            Profile named = Profiles.ofUser(environment.variables()).get(profileName.get());
+            Profile named = Profiles.ofUser(environment().variables()).get(profileName.get());
             return Optional.of(url.isBlank() ? named : named.through(url));
         }
-        return url.isBlank() ? Profiles.chosenBy(environment.variables()) : Optional.empty();
+        return url.isBlank() ? Profiles.chosenBy(environment().variables()) : Optional.empty();
     }
 
     /** Whether the command can ask for what only one node can answer. */
     public boolean namesOneNode() throws IOException {
-        return HostText.urls(chooseProfile().map(Profile::urls).orElseGet(() -> urls(url, environment)))
+        return HostText.urls(chooseProfile().map(Profile::urls).orElseGet(() -> urls(url, environment())))
                         .size()
                 == 1;
     }
@@ -114,11 +119,11 @@ public abstract class ClusterCommand {
     }
 
     public Output output() {
-        return outputOptions.on(environment);
+        return outputOptions.on(environment());
     }
 
     public CommandEnvironment environment() {
-        return environment;
+        return Objects.requireNonNull(parent, "parent command").environment();
     }
 
     /** Returns the option if it is given, else the variable, else the address of the node with the same environment. */

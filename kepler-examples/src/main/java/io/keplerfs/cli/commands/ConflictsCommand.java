@@ -9,7 +9,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -63,10 +62,6 @@ public final class ConflictsCommand extends ClientCommand {
 
     @Option(names = "--output", paramLabel = "FILE", description = "File that get writes. Default: standard output.")
     private Optional<Path> target = Optional.empty();
-
-    public ConflictsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     /** An older name of {@code --id}, which scripts may still use. */
     @Option(names = "--version", hidden = true)

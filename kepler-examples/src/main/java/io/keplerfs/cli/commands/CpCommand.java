@@ -9,7 +9,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.JsonShapes;
@@ -69,19 +68,13 @@ public class CpCommand extends ClientCommand {
     @Mixin
     private final NoClobberFlag noClobber = new NoClobberFlag();
 
-    public CpCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
         folder.check(recursive);
         if (isAlsoLocal() && !BucketAndKey.isBucketName(from.bucket())) {
             throw new IllegalArgumentException("'" + from.bucket() + "' is not a bucket name" + hintAtPut());
         } else if (recursive) {
-            if (version.isPresent()) {
-                throw new IllegalArgumentException("--version is for one file, and does not go with -r");
-            }
+            require(version.isEmpty(), "--version is for one file, and does not go with -r");
             folder.checkGlobsIn(from);
             folder.checkTarget(to);
         } else if (from.isFolder()) {

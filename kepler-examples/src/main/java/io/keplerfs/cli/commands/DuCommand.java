@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -49,10 +48,6 @@ public final class DuCommand extends ClientCommand {
             names = {"-b", "--bytes"},
             description = "Show exact numbers of bytes.")
     private boolean exact;
-
-    public DuCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

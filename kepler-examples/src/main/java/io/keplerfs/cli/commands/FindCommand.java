@@ -2,7 +2,6 @@ package io.keplerfs.cli.commands;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -82,10 +81,6 @@ public final class FindCommand extends ClientCommand {
             names = {"-0", "--print0", "-print0"},
             description = "Print exact names, each followed by NUL, for 'xargs -0'.")
     private boolean endWithNul;
-
-    public FindCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -10,7 +10,6 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.JsonShapes;
@@ -88,16 +87,10 @@ public final class GetCommand extends ClientCommand {
     @Mixin
     private final NoClobberFlag noClobber = new NoClobberFlag();
 
-    public GetCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
         target = named.orElse("");
-        if (named.isPresent() && target.isEmpty()) {
-            throw new IllegalArgumentException("'' names no file or directory. The current directory is '.'");
-        }
+        require(named.isEmpty() || !target.isEmpty(), "'' names no file or directory. The current directory is '.'");
         folder.check(recursive);
         if (recursive) {
             if (version.isPresent() || target.equals(STANDARD_OUTPUT)) {

@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.values.VersionId;
@@ -37,10 +36,6 @@ public final class LinkCommand extends ClientCommand {
             description =
                     "Link to the present version. Unless the bucket keeps versions, the link ends when the file is replaced.")
     private boolean thisVersion;
-
-    public LinkCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -1,7 +1,6 @@
 package io.keplerfs.cli.commands;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
@@ -78,10 +77,6 @@ public final class LockCommand extends ClientCommand {
             paramLabel = "NAME",
             description = "Name shown to others as the holder of the lock. Default: the process id.")
     private String name = "process " + ProcessHandle.current().pid();
-
-    public LockCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     /** An older name of {@code --name}, which scripts may still use. */
     @Option(names = "--owner", hidden = true)

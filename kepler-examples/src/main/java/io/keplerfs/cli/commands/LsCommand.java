@@ -7,7 +7,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -48,10 +47,6 @@ public final class LsCommand extends ClientCommand {
 
     @Option(names = "--consistency", paramLabel = "LEVEL", description = "quorum (default) or local.")
     private Consistency consistency = Consistency.QUORUM;
-
-    public LsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {

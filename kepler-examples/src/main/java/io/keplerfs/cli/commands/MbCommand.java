@@ -4,7 +4,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
@@ -25,10 +24,6 @@ public final class MbCommand extends ClientCommand {
             converter = Conversions.BucketName.class,
             description = "Name of 3 to 63 characters: a-z, 0-9, dot and dash.")
     private List<String> names = new ArrayList<>();
-
-    public MbCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {

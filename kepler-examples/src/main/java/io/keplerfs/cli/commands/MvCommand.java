@@ -5,7 +5,6 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PartialMove;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
@@ -32,15 +31,9 @@ public final class MvCommand extends CpCommand {
     @Mixin
     private final ConfirmationFlag confirmation = new ConfirmationFlag();
 
-    public MvCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (version.isPresent()) {
-            throw new IllegalArgumentException("only the current version can be renamed. Use 'kepler cp --version'");
-        }
+        require(version.isEmpty(), "only the current version can be renamed. Use 'kepler cp --version'");
         super.check();
     }
 

@@ -7,7 +7,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput.Verb;
 import io.keplerfs.cli.console.JsonShapes;
@@ -121,10 +120,6 @@ public final class PutCommand extends ClientCommand {
             names = "--follow-links",
             description = "With -r, store what links point to. Without this, they are skipped.")
     private boolean followLinks;
-
-    public PutCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     /** An older name of {@code --retry-of}, which scripts may still use. */
     @Option(names = "--version-id", hidden = true)

@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.Output;
@@ -35,20 +34,12 @@ public final class RbCommand extends ClientCommand {
             description = "With --force, also remove versions with a retention of the mode governance.")
     private boolean overrideHold;
 
-    public RbCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
         for (FilePath bucket : buckets) {
-            if (!bucket.key().isEmpty()) {
-                throw new IllegalArgumentException(bucket + " is no bucket. 'kepler rm -r' deletes a folder");
-            }
+            require(bucket.key().isEmpty(), bucket + " is no bucket. 'kepler rm -r' deletes a folder");
         }
-        if (overrideHold && !force) {
-            throw new IllegalArgumentException("--override-hold needs --force");
-        }
+        require(!overrideHold || force, "--override-hold needs --force");
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.keplerfs.cli.commands;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
@@ -70,10 +69,6 @@ public final class RestoreCommand extends ClientCommand {
 
     private Instant begunAt = Instant.EPOCH;
     private Instant time = Instant.EPOCH;
-
-    public RestoreCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -6,7 +6,6 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
@@ -89,10 +88,6 @@ public final class RmCommand extends ClientCommand {
             description = "With -r, also remove older versions, delete markers, conflicts and unfinished uploads.")
     private boolean versions;
 
-    public RmCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
         folder.check(recursive);
@@ -102,9 +97,7 @@ public final class RmCommand extends ClientCommand {
         files.forEach(folder::checkGlobsIn);
         deleteOptions();
         maxDelete.check();
-        if (maxDelete.limit().isPresent() && !recursive) {
-            throw new IllegalArgumentException("--max-delete is for folders. Add -r");
-        }
+        require(maxDelete.limit().isEmpty() || recursive, "--max-delete is for folders. Add -r");
         if (recursive && namesOneVersion()) {
             throw new IllegalArgumentException(
                     "--version, --if-match and --retry-of are for one file, and do not go with -r");
@@ -168,9 +161,7 @@ public final class RmCommand extends ClientCommand {
         if (!isFile && looksLikePattern(name) && !name.hasFilesIn(cluster)) {
             hintAtPattern(name, output);
         }
-        if (isFile && versions) {
-            throw new IllegalArgumentException(name + " is a file, not a folder. Remove its versions with --version");
-        }
+        require(!isFile || !versions, name + " is a file, not a folder. Remove its versions with --version");
         folder.run(output, Verb.DELETE, isFile ? name : below, common -> {
             FolderOptions options = maxDelete
                     .limit()

@@ -11,7 +11,6 @@ import io.keplerfs.Member;
 import io.keplerfs.Notes;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -40,10 +39,6 @@ public final class StatCommand extends ClientCommand {
 
     @Option(names = "--version", paramLabel = "ID", description = "An older version, as 'kepler versions' shows it.")
     private Optional<VersionId> version = Optional.empty();
-
-    public StatCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.FolderOutput;
 import io.keplerfs.cli.console.FolderOutput.Verb;
@@ -74,16 +73,12 @@ public final class SyncCommand extends ClientCommand {
     @Mixin
     private final ConfirmationFlag confirmation = new ConfirmationFlag();
 
-    public SyncCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (!isStored(from) && !isStored(to)) {
-            throw new IllegalArgumentException("'" + from + "' and '" + to
-                    + "' are both local. Write the folder of the cluster as kepler://BUCKET/PREFIX/");
-        }
+        require(
+                isStored(from) || isStored(to),
+                "'" + from + "' and '" + to
+                        + "' are both local. Write the folder of the cluster as kepler://BUCKET/PREFIX/");
         if (delete && !folder.hasIncludes() && (from.equals("/") || to.equals("/"))) {
             throw new IllegalArgumentException(
                     "'/' is what an unset variable leaves of \"$DIR/\". To sync the whole machine with --delete, write '/.'");

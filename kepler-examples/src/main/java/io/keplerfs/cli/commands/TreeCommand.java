@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -50,15 +49,9 @@ public final class TreeCommand extends ClientCommand {
             description = "Show the size of each file.")
     private boolean sizes;
 
-    public TreeCommand(CommandEnvironment environment) {
-        super(environment);
-    }
-
     @Override
     public void check() {
-        if (depth < 1) {
-            throw new IllegalArgumentException("--depth must be 1 or more");
-        }
+        require(depth >= 1, "--depth must be 1 or more");
     }
 
     @Override

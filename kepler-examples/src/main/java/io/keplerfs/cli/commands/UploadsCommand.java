@@ -7,7 +7,6 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
@@ -28,10 +27,6 @@ public final class UploadsCommand extends ClientCommand {
 
     @Option(names = "--abort", description = "Abort them, also those that are running, and delete their parts.")
     private boolean abort;
-
-    public UploadsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {

@@ -5,7 +5,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -28,10 +27,6 @@ import picocli.CommandLine.Parameters;
 public final class VersionsCommand extends ClientCommand {
     @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Bucket, and optionally the start of the keys.")
     private FilePath path = new FilePath("", "");
-
-    public VersionsCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) {

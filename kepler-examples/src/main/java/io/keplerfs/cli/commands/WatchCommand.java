@@ -3,7 +3,6 @@ package io.keplerfs.cli.commands;
 import com.google.gson.JsonObject;
 import io.keplerfs.Change;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
@@ -48,10 +47,6 @@ public final class WatchCommand extends ClientCommand {
             paramLabel = "N",
             description = "End after so many changes.")
     private long count = Long.MAX_VALUE;
-
-    public WatchCommand(CommandEnvironment environment) {
-        super(environment);
-    }
 
     @Override
     public void check() {

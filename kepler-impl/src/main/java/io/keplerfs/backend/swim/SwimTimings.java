@@ -56,18 +56,6 @@ record SwimTimings(
         }
     }
 
-    static SwimTimings lan() {
-        return of(Network.LAN);
-    }
-
-    static SwimTimings wan() {
-        return of(Network.WAN);
-    }
-
-    static SwimTimings local() {
-        return of(Network.LOCAL);
-    }
-
     static SwimTimings of(Network network) {
         return of(network, network.probeInterval(), network.probeTimeout());
     }

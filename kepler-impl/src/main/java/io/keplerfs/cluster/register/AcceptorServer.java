@@ -51,10 +51,6 @@ public record AcceptorServer(
     /** Values up to this size are accepted on a full disk: tombstones, leases and manifests of small uploads. */
     private static final int SMALL_BYTES = 512;
 
-    public AcceptorServer(Rpc rpc, Store store, OwnershipStageGate gate) {
-        this(rpc, store, gate, ReplacedValueListener.IGNORED, (key, value) -> false, Optional.empty());
-    }
-
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
         for (MessageKind kind : List.of(

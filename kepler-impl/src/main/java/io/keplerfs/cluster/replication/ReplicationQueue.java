@@ -110,12 +110,10 @@ public final class ReplicationQueue {
         }
     }
 
-    /** @param targets the nodes to serve, called on the loop */
-    public ReplicationQueue(Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> targets) {
-        this(loop, rpc, store, targets, Long.MAX_VALUE);
-    }
-
-    /** @param mostTasks {@link #add} drops its tasks while so many wait */
+    /**
+     * @param targets the nodes to serve, called on the loop
+     * @param mostTasks {@link #add} drops its tasks while so many wait
+     */
     public ReplicationQueue(Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> targets, long mostTasks) {
         this.mostTasks = mostTasks;
         this.loop = loop;

@@ -64,14 +64,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private volatile Optional<String> suspension = Optional.empty();
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
 
-    public Views(Loop loop, Rpc rpc, Store store) {
-        this(loop, rpc, store, Release.THIS);
-    }
-
-    public Views(Loop loop, Rpc rpc, Store store, Release release) {
-        this(loop, rpc, store, release, true);
-    }
-
     public Views(Loop loop, Rpc rpc, Store store, Release release, boolean ownsData) {
         this.ownsData = ownsData;
         this.loop = loop;
@@ -172,11 +164,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Asks a member for its ownership if that is newer, and does not adopt it. Fails if it does not answer. Thread-safe. */
     public CompletableFuture<Optional<Ownership>> newerAt(NodeId member, Duration timeout) {
         return gossip.ask(member, timeout).thenApply(told -> Optional.ofNullable(told.ownership()));
-    }
-
-    /** Completes as soon as this node knows a view. Thread-safe. */
-    public CompletableFuture<Ownership> whenKnown() {
-        return whenKnown;
     }
 
     /** Tells why this node serves no calls although it has a cluster, see {@link Survivors}. Thread-safe. */

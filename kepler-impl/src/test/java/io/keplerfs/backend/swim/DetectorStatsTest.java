@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class DetectorStatsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
-    private final GossipNetwork network = new GossipNetwork(3, SwimTimings.lan());
+    private final GossipNetwork network = new GossipNetwork(3, SwimTimings.of(Network.LAN));
 
     @Test
     void everyProbeIsAnsweredOnceOrFails() {

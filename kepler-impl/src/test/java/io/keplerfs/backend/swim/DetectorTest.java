@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.backend.swim.GossipNetwork.Belief;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DetectorTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
-    private final GossipNetwork network = new GossipNetwork(1, SwimTimings.lan());
+    private final GossipNetwork network = new GossipNetwork(1, SwimTimings.of(Network.LAN));
 
     // ---- the living
 
@@ -39,7 +40,7 @@ class DetectorTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void fivePercentLossCausesNoFalseDeathInAnHour(long seed) {
-        GossipNetwork lossy = new GossipNetwork(seed, SwimTimings.lan());
+        GossipNetwork lossy = new GossipNetwork(seed, SwimTimings.of(Network.LAN));
         List<GossipNode> nodes = lossy.cluster(10);
         lossy.lose(0.05);
 
@@ -54,7 +55,7 @@ class DetectorTest {
     void theSameSeedGivesTheSameRun() {
         List<List<Belief>> runs = new ArrayList<>();
         for (int run = 0; run < 2; run++) {
-            GossipNetwork again = new GossipNetwork(42, SwimTimings.lan());
+            GossipNetwork again = new GossipNetwork(42, SwimTimings.of(Network.LAN));
             List<GossipNode> nodes = again.cluster(8);
             again.lose(0.3);
             nodes.get(3).crash();
@@ -409,7 +410,11 @@ class DetectorTest {
     @Test
     void illegalChangesOfStateAreRefused() {
         Roster roster = new Roster(
-                NumberedMembers.member(0), SwimTimings.lan(), new Random(1), new BroadcastQueue(), effect -> {});
+                NumberedMembers.member(0),
+                SwimTimings.of(Network.LAN),
+                new Random(1),
+                new BroadcastQueue(),
+                effect -> {});
         roster.apply(Claim.of(NumberedMembers.member(1)), 0, "new");
         MemberRecord member = Objects.requireNonNull(roster.find(NumberedMembers.id(1)));
         roster.become(member, NumberedMembers.accusation(1, MemberState.DEAD, 1, 2), 0, "test");

@@ -1,6 +1,7 @@
 package io.keplerfs.backend.swim;
 
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,7 +127,7 @@ enum GossipScenario {
     /** Runs the scenario once and returns its network, which has the details. */
     GossipNetwork run(long seed) {
         String secret = this == SWARM ? GossipSwarm.secret(seed) : "";
-        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan(), secret);
+        GossipNetwork network = new GossipNetwork(seed, SwimTimings.of(Network.LAN), secret);
         network.watchedBy(
                 Invariants.ofEveryRun(network),
                 "mvn -B test -pl kepler-api,kepler-impl -Dtest=SwimSimulationTest -Dseed=" + seed

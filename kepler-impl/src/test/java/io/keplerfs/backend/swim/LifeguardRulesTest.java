@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,8 @@ class LifeguardRulesTest {
     private static final long MILLI = Duration.ofMillis(1).toNanos();
 
     private long now = 5 * SECOND;
-    private final Detector detector = new Detector(NumberedMembers.member(0), SwimTimings.lan(), new Random(1), now);
+    private final Detector detector =
+            new Detector(NumberedMembers.member(0), SwimTimings.of(Network.LAN), new Random(1), now);
 
     /** Returns all effects until {@code endNanos}, with a tick at each wake time. */
     private List<Effect> until(long endNanos) {
@@ -116,7 +118,7 @@ class LifeguardRulesTest {
 
     @Test
     void aSuspicionLastsFourSecondsTimesLogNAndSixTimesThatForALoneAccuser() {
-        SwimTimings lan = SwimTimings.lan();
+        SwimTimings lan = SwimTimings.of(Network.LAN);
 
         assertThat(lan.shortestSuspicionNanos(3)).isEqualTo(4 * SECOND);
         assertThat(lan.shortestSuspicionNanos(10)).isEqualTo(4 * SECOND);
@@ -176,7 +178,7 @@ class LifeguardRulesTest {
 
     @Test
     void statesAreExchangedEachHalfMinuteAndMoreRarelyInLargeClusters() {
-        SwimTimings lan = SwimTimings.lan();
+        SwimTimings lan = SwimTimings.of(Network.LAN);
 
         assertThat(lan.syncNanos(8)).isEqualTo(30 * SECOND);
         assertThat(lan.syncNanos(32)).isEqualTo(30 * SECOND);
@@ -187,7 +189,7 @@ class LifeguardRulesTest {
     @Test
     void whereStatesAgreeOnlySumsAreCompared() {
         knows(40);
-        Detector other = new Detector(NumberedMembers.member(1), SwimTimings.lan(), new Random(2), now);
+        Detector other = new Detector(NumberedMembers.member(1), SwimTimings.of(Network.LAN), new Random(2), now);
         List<MemberInfo> everybody = new ArrayList<>(detector.members());
         other.roster().addLongKnown(everybody, now);
 
@@ -254,8 +256,8 @@ class LifeguardRulesTest {
 
     @Test
     void presetsForOneMachineOneNetworkAndSitesFarApart() {
-        assertThat(SwimTimings.wan().shortestSuspicionNanos(10)).isEqualTo(30 * SECOND);
-        assertThat(SwimTimings.wan().deadRetry()).isEqualTo(Duration.ofSeconds(30));
-        assertThat(SwimTimings.local().shortestSuspicionNanos(10)).isEqualTo(3 * SECOND);
+        assertThat(SwimTimings.of(Network.WAN).shortestSuspicionNanos(10)).isEqualTo(30 * SECOND);
+        assertThat(SwimTimings.of(Network.WAN).deadRetry()).isEqualTo(Duration.ofSeconds(30));
+        assertThat(SwimTimings.of(Network.LOCAL).shortestSuspicionNanos(10)).isEqualTo(3 * SECOND);
     }
 }

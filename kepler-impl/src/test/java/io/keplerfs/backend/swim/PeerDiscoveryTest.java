@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.spi.Membership;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ class PeerDiscoveryTest {
     private PeerDiscovery discovery = discovery(SEED);
 
     private PeerDiscovery discovery(GossipAddress... seeds) {
-        return new PeerDiscovery(SwimTimings.lan(), NumberedMembers.id(0), List.of(seeds), now);
+        return new PeerDiscovery(SwimTimings.of(Network.LAN), NumberedMembers.id(0), List.of(seeds), now);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.keplerfs.sim.Figure;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeId;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -139,7 +140,7 @@ class SwimFigures {
      * hundred.
      */
     private static long[] falseDeaths(long seed) {
-        GossipNetwork network = new GossipNetwork(seed, SwimTimings.lan()).withoutBeliefs();
+        GossipNetwork network = new GossipNetwork(seed, SwimTimings.of(Network.LAN)).withoutBeliefs();
         List<GossipNode> nodes = network.formed(100, List.of());
         Set<NodeId> slow = nodes.stream().limit(6).map(node -> node.id).collect(Collectors.toSet());
         long[] deaths = {0};
@@ -177,7 +178,7 @@ class SwimFigures {
     @Test
     void halvesOfAThousandMergeWithoutSeeds() {
         for (int size : new int[] {100, 1_000}) {
-            GossipNetwork network = new GossipNetwork(5, SwimTimings.lan()).withoutBeliefs();
+            GossipNetwork network = new GossipNetwork(5, SwimTimings.of(Network.LAN)).withoutBeliefs();
             List<GossipNode> nodes = network.formed(size, List.of());
             network.cut((from, to) -> from.number < size / 2 != to.number < size / 2);
             network.run(Duration.ofMinutes(10));
@@ -200,7 +201,7 @@ class SwimFigures {
     @Test
     void aClusterWithAllNewAddressesFormsAgainThroughItsSeeds() {
         int size = 50;
-        GossipNetwork network = new GossipNetwork(6, SwimTimings.lan()).withoutBeliefs();
+        GossipNetwork network = new GossipNetwork(6, SwimTimings.of(Network.LAN)).withoutBeliefs();
         List<String> seeds = List.of("seed-0:4000", "seed-1:4000", "seed-2:4000");
         List<GossipNode> old = network.formed(size, seeds);
         List<GossipNode> nodes = new ArrayList<>();
@@ -259,7 +260,7 @@ class SwimFigures {
         final List<GossipNode> nodes;
 
         Large(int size, long seed) {
-            network = new GossipNetwork(seed, SwimTimings.lan()).withoutBeliefs();
+            network = new GossipNetwork(seed, SwimTimings.of(Network.LAN)).withoutBeliefs();
             nodes = network.formed(size, List.of());
             watch = new GossipStopwatch(network);
             network.watchedBy(List.of(watch), "-Dtest=SwimFigures");

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +46,14 @@ public final class OwnersInProcess implements AutoCloseable {
             Port port = new Port(ids.get(i));
             ports.put(port.self, port);
             stores.put(port.self, storesOfIds.get(i));
-            new AcceptorServer(port, storesOfIds.get(i), view).start();
+            new AcceptorServer(
+                            port,
+                            storesOfIds.get(i),
+                            view,
+                            ReplacedValueListener.IGNORED,
+                            (anyKey, anyValue) -> false,
+                            Optional.empty())
+                    .start();
         }
     }
 

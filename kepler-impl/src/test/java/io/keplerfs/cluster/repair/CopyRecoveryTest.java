@@ -49,7 +49,7 @@ class CopyRecoveryTest {
     private final Set<ChunkId> quarantined = new HashSet<>(Set.of(CHUNK));
     private final Store store = quarantining(new MemoryStore(SELF, Runnable::run), quarantined);
     private final Rpc rpc = network.attach(SELF, loop);
-    private final ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(2)));
+    private final ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(2)), Long.MAX_VALUE);
     private int asked;
 
     private static NodeId id(long number) {

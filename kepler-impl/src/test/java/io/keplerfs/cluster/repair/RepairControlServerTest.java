@@ -19,6 +19,7 @@ import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
@@ -74,7 +75,7 @@ public class RepairControlServerTest {
             tables.putSetting("ownership", ownership.toBytes());
             return true;
         });
-        Views views = new Views(loop, rpc, store);
+        Views views = new Views(loop, rpc, store, Release.THIS, true);
         views.load();
         return views;
     }
@@ -96,7 +97,7 @@ public class RepairControlServerTest {
             store = new MemoryStore(id(number), Runnable::run);
             Rpc rpc = network.attach(id(number), loop);
             Views views = views(loop, rpc, store, List.of(1L, 2L, 3L));
-            queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(1), id(2), id(3)));
+            queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(1), id(2), id(3)), Long.MAX_VALUE);
             queue.handle("copy", task -> {
                 CompletableFuture<Void> copied = new CompletableFuture<>();
                 loop.schedule(Duration.ofSeconds(4), () -> copied.complete(null));

@@ -6,6 +6,7 @@ import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
@@ -85,7 +86,7 @@ class ChunkHandoffTest {
                 responder.fail("its disk fails");
             }
         });
-        queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(TARGET, SOURCE));
+        queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(TARGET, SOURCE), Long.MAX_VALUE);
         delivery = new ChunkHandoff(loop, rpc, store, queue, views(rpc), bandwidth);
         queue.start();
         delivery.hint(new ChunkRef(ChunkId.of(BYTES.duplicate()), 4_000_000), PIN, List.of(target), "test");
@@ -103,7 +104,7 @@ class ChunkHandoffTest {
             tables.putSetting("ownership", ownership.toBytes());
             return true;
         });
-        Views views = new Views(loop, rpc, store);
+        Views views = new Views(loop, rpc, store, Release.THIS, true);
         views.load();
         return views;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
@@ -51,7 +52,7 @@ class ReplicationQueueTest {
     }
 
     private ReplicationQueue queue(SimProcess loop, ReplicationQueue.Handler delivery) {
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER));
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), Long.MAX_VALUE);
         queue.handle("greet", delivery);
         queue.start();
         return queue;
@@ -111,7 +112,8 @@ class ReplicationQueueTest {
             return true;
         });
         SimProcess loop = new SimProcess(world, 0);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER, away));
+        ReplicationQueue queue =
+                new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER, away), Long.MAX_VALUE);
         queue.handle("greet", task -> CompletableFuture.completedFuture(null));
         queue.start();
 
@@ -127,7 +129,8 @@ class ReplicationQueueTest {
     void aLongListIsAddedInSeveralTransactions() {
         SimProcess loop = new SimProcess(world, 0);
         List<Long> lengths = new ArrayList<>();
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), watched(lengths), () -> Set.of(OTHER));
+        ReplicationQueue queue =
+                new ReplicationQueue(loop, rpc(loop), watched(lengths), () -> Set.of(OTHER), Long.MAX_VALUE);
         List<QueueRow> tasks = IntStream.range(0, 2 * ReplicationQueue.ADDED_TOGETHER + 1)
                 .mapToObj(i ->
                         queue.task("greet", ByteBuffer.allocate(4).putInt(0, i).array(), OTHER, 1, "test"))
@@ -159,8 +162,8 @@ class ReplicationQueueTest {
     void aChunkMovesOnlyWhileThisNodeStillReferencesIt() {
         SimProcess loop = new SimProcess(world, 0);
         Rpc rpc = rpc(loop);
-        Views views = new Views(loop, rpc, store);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(OTHER));
+        Views views = new Views(loop, rpc, store, Release.THIS, true);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(OTHER), Long.MAX_VALUE);
         ChunkHandoff delivery = new ChunkHandoff(loop, rpc, store, queue, views, new Bandwidth(loop, 1 << 20));
         queue.start();
         ChunkRef chunk = new ChunkRef(ChunkId.of(ByteBuffer.allocate(10)), 10);
@@ -216,7 +219,7 @@ class ReplicationQueueTest {
             all.add(target);
         }
         all.add(OTHER);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> all);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> all, Long.MAX_VALUE);
         queue.handle("copy", this::hold);
         queue.handle("greet", this::hold);
         queue.start();
@@ -387,7 +390,7 @@ class ReplicationQueueTest {
     @Test
     void aTaskThatIsAddedAnewDuringItsDeliveryKeepsItsPausesWhenItFails() {
         SimProcess loop = new SimProcess(world, 0);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER));
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), Long.MAX_VALUE);
         List<Long> tries = new ArrayList<>();
         queue.handle("greet", task -> {
             tries.add(world.nowNanos());
@@ -403,7 +406,7 @@ class ReplicationQueueTest {
     @Test
     void urgentCopiesThatFailDoNotKeepTheOthersOfTheirTargetWaiting() {
         SimProcess loop = new SimProcess(world, 0);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER));
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), Long.MAX_VALUE);
         queue.handle(
                 "copy",
                 task -> task.priority() == Priority.MOVE
@@ -484,8 +487,8 @@ class ReplicationQueueTest {
     void deliveriesDoNotWaitForTheBacklogWhichIsSeldomComputed() {
         SimProcess loop = new SimProcess(world, 0);
         List<Long> sums = new ArrayList<>();
-        ReplicationQueue queue =
-                new ReplicationQueue(loop, rpc(loop), slowSums(sums, Duration.ofSeconds(3)), () -> Set.of(OTHER));
+        ReplicationQueue queue = new ReplicationQueue(
+                loop, rpc(loop), slowSums(sums, Duration.ofSeconds(3)), () -> Set.of(OTHER), Long.MAX_VALUE);
         queue.handle("copy", this::hold);
         queue.handle("greet", this::hold);
         enqueue(2_000, OTHER, Priority.MOVE);

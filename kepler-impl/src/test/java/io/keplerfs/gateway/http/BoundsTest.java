@@ -7,8 +7,6 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.http.GatewayFixture.Raw;
 import io.keplerfs.gateway.http.call.HealthCheck;
-import io.keplerfs.gateway.web.message.GatewayLimits;
-import io.keplerfs.gateway.web.message.GatewayLimits.Timeouts;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
 import java.net.Socket;
@@ -27,8 +25,8 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class BoundsTest {
     private static final String LIVE = "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n";
-    private static final Timeouts TIMEOUTS = Timeouts.defaults().withDrain(Duration.ZERO);
-    private static final GatewayLimits LIMITS = GatewayLimits.defaults().withTimeouts(TIMEOUTS);
+    private static final TestTimeouts TIMEOUTS = TestTimeouts.defaults().withDrain(Duration.ZERO);
+    private static final TestLimits LIMITS = TestLimits.defaults().withTimeouts(TIMEOUTS);
     private static final Duration PATIENCE = Duration.ofSeconds(25);
 
     private final List<AutoCloseable> opened = new ArrayList<>();

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.http.GatewayFixture.Raw;
-import io.keplerfs.gateway.web.message.GatewayLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -24,18 +23,18 @@ class ConnectionTest {
     private GatewayFixture http;
 
     ConnectionTest() throws IOException {
-        http = gateway(GatewayLimits.Timeouts.defaults());
+        http = gateway(TestTimeouts.defaults());
     }
 
     /** Starts another gateway with these timeouts. */
-    private void restartGateway(GatewayLimits.Timeouts timeouts) throws IOException {
+    private void restartGateway(TestTimeouts timeouts) throws IOException {
         http.close();
         http = gateway(timeouts);
     }
 
-    private static GatewayFixture gateway(GatewayLimits.Timeouts timeouts) throws IOException {
-        GatewayLimits.Timeouts quick = timeouts.withDrain(Duration.ofMillis(200));
-        return new GatewayFixture(GatewayLimits.defaults().withConnections(20).withTimeouts(quick));
+    private static GatewayFixture gateway(TestTimeouts timeouts) throws IOException {
+        TestTimeouts quick = timeouts.withDrain(Duration.ofMillis(200));
+        return new GatewayFixture(TestLimits.defaults().withConnections(20).withTimeouts(quick));
     }
 
     @AfterEach
@@ -257,7 +256,7 @@ class ConnectionTest {
 
     @Test
     void aConnectionWithIncompleteHeadersIsClosed() throws IOException {
-        restartGateway(GatewayLimits.Timeouts.defaults().withHead(Duration.ofMillis(500)));
+        restartGateway(TestTimeouts.defaults().withHead(Duration.ofMillis(500)));
         try (Raw silent = http.raw();
                 Raw slow = http.raw()) {
             slow.say("GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -271,7 +270,7 @@ class ConnectionTest {
 
     @Test
     void headersThatArriveByteByByteAreCutOffToo() throws IOException {
-        restartGateway(GatewayLimits.Timeouts.defaults().withHead(Duration.ofMillis(500)));
+        restartGateway(TestTimeouts.defaults().withHead(Duration.ofMillis(500)));
         try (Raw dripping = http.raw()) {
             dripping.say("GET /health/live HTTP/1.1\r\nX-Slow: ");
 
@@ -284,7 +283,7 @@ class ConnectionTest {
 
     @Test
     void anIdleConnectionIsClosed() throws IOException {
-        restartGateway(GatewayLimits.Timeouts.defaults().withKeepAlive(Duration.ofMillis(500)));
+        restartGateway(TestTimeouts.defaults().withKeepAlive(Duration.ofMillis(500)));
         try (Raw raw = http.raw()) {
             raw.say("GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n");
             raw.answer();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.gateway.http.GatewayFixture.Raw;
-import io.keplerfs.gateway.web.message.GatewayLimits;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
@@ -52,8 +51,8 @@ class GatewayCloseTest {
 
     @Test
     void aRequestThatDoesNotEndInTimeIsCutOffAndFailsForTheCluster() throws Exception {
-        GatewayLimits.Timeouts quick = GatewayLimits.Timeouts.defaults().withDrain(Duration.ofMillis(50));
-        GatewayFixture http = new GatewayFixture(GatewayLimits.defaults().withTimeouts(quick));
+        TestTimeouts quick = TestTimeouts.defaults().withDrain(Duration.ofMillis(50));
+        GatewayFixture http = new GatewayFixture(TestLimits.defaults().withTimeouts(quick));
         try (Raw stuck = http.raw()) {
             stuck.say("PUT /v1/files/box/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n12345");
             await().until(() -> http.bucket.lastContent != null);

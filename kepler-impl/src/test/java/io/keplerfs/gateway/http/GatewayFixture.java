@@ -60,7 +60,7 @@ public final class GatewayFixture implements AutoCloseable {
     volatile NodeHealth health = new NodeHealth(true, true, 1, true, "");
 
     public GatewayFixture() throws IOException {
-        this(GatewayLimits.defaults());
+        this(TestLimits.defaults());
     }
 
     /** Result of a backup, which a test can replace. */
@@ -71,8 +71,8 @@ public final class GatewayFixture implements AutoCloseable {
 
     private final KeplerCluster served;
 
-    public GatewayFixture(GatewayLimits limits) throws IOException {
-        this(limits, Optional.empty());
+    public GatewayFixture(TestLimits limits) throws IOException {
+        this(limits.chosen(), Optional.empty());
     }
 
     /** Serves this cluster in place of the fake one. */

@@ -34,25 +34,24 @@ class TransferTest {
     private GatewayFixture http;
 
     TransferTest() throws IOException {
-        http = gateway(GatewayLimits.Timeouts.defaults());
+        http = gateway(TestTimeouts.defaults());
     }
 
     /** Starts another gateway, which waits only a second for silent clients. */
     private void restartWithShortTimeouts() throws IOException {
         http.close();
-        http = gateway(GatewayLimits.Timeouts.defaults()
-                .withBodySilence(Duration.ofSeconds(1))
-                .withWriteStall(Duration.ofSeconds(1)));
+        http = gateway(
+                TestTimeouts.defaults().withBodySilence(Duration.ofSeconds(1)).withWriteStall(Duration.ofSeconds(1)));
     }
 
     private void restartWithWorkers(int count) throws IOException {
         http.close();
-        http = new GatewayFixture(GatewayLimits.defaults().withWorkers(count, 10));
+        http = new GatewayFixture(TestLimits.defaults().withWorkers(count, 10));
     }
 
-    private static GatewayFixture gateway(GatewayLimits.Timeouts timeouts) throws IOException {
-        GatewayLimits.Timeouts quick = timeouts.withDrain(Duration.ofMillis(200));
-        return new GatewayFixture(GatewayLimits.defaults().withWorkers(2, 0).withTimeouts(quick));
+    private static GatewayFixture gateway(TestTimeouts timeouts) throws IOException {
+        TestTimeouts quick = timeouts.withDrain(Duration.ofMillis(200));
+        return new GatewayFixture(TestLimits.defaults().withWorkers(2, 0).withTimeouts(quick));
     }
 
     @AfterEach
@@ -279,7 +278,7 @@ class TransferTest {
     @Test
     void aSlowReaderThatKeepsReadingGetsTheWholeFile() throws IOException {
         http.close();
-        http = gateway(GatewayLimits.Timeouts.defaults().withWriteStall(Duration.ofSeconds(3)));
+        http = gateway(TestTimeouts.defaults().withWriteStall(Duration.ofSeconds(3)));
         int size = 12 << 20;
         http.bucket.put("large", new byte[size]);
         try (Raw raw = http.raw()) {

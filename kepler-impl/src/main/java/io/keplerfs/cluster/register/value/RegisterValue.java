@@ -192,10 +192,6 @@ public record RegisterValue(
         return new RegisterValue(id, time, ancestors, forgottenUpTo, absent, fence, time, payload);
     }
 
-    public RegisterValue withoutAncestors() {
-        return new RegisterValue(id, time, List.of(), 0, absent, fence, payload);
-    }
-
     /** The same write with another payload. */
     public RegisterValue withPayload(byte[] other) {
         return new RegisterValue(id, time, ancestors, forgottenUpTo, absent, fence, overwrittenAt, other);

@@ -89,23 +89,6 @@ public record GatewayLimits(
                 : Long.MAX_VALUE;
     }
 
-    public GatewayLimits withMemory(long bytes) {
-        return new GatewayLimits(ioThreads, workers, queuedWork, connections, bytes, smallBytes, pipeBytes, timeouts);
-    }
-
-    public GatewayLimits withWorkers(int count, int queued) {
-        return new GatewayLimits(ioThreads, count, queued, connections, memoryBytes, smallBytes, pipeBytes, timeouts);
-    }
-
-    public GatewayLimits withConnections(int count) {
-        return new GatewayLimits(ioThreads, workers, queuedWork, count, memoryBytes, smallBytes, pipeBytes, timeouts);
-    }
-
-    public GatewayLimits withTimeouts(Timeouts value) {
-        return new GatewayLimits(
-                ioThreads, workers, queuedWork, connections, memoryBytes, smallBytes, pipeBytes, value);
-    }
-
     private static void requirePositive(String name, long value) {
         if (value < 1) {
             throw new IllegalArgumentException(name + " is " + value + ", it must be 1 or above");
@@ -141,30 +124,6 @@ public record GatewayLimits(
                     Duration.ofSeconds(60),
                     Duration.ofSeconds(2),
                     Duration.ofSeconds(5));
-        }
-
-        public Timeouts withHead(Duration value) {
-            return new Timeouts(value, bodyGrace, bodySilence, keepAlive, writeStall, linger, drain);
-        }
-
-        public Timeouts withBodyGrace(Duration value) {
-            return new Timeouts(head, value, bodySilence, keepAlive, writeStall, linger, drain);
-        }
-
-        public Timeouts withBodySilence(Duration value) {
-            return new Timeouts(head, bodyGrace, value, keepAlive, writeStall, linger, drain);
-        }
-
-        public Timeouts withKeepAlive(Duration value) {
-            return new Timeouts(head, bodyGrace, bodySilence, value, writeStall, linger, drain);
-        }
-
-        public Timeouts withWriteStall(Duration value) {
-            return new Timeouts(head, bodyGrace, bodySilence, keepAlive, value, linger, drain);
-        }
-
-        public Timeouts withDrain(Duration value) {
-            return new Timeouts(head, bodyGrace, bodySilence, keepAlive, writeStall, linger, value);
         }
     }
 }

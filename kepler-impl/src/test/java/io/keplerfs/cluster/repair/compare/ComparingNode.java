@@ -30,7 +30,7 @@ public final class ComparingNode {
 
         Rpc rpc = network.attach(store.nodeId(), loop);
         Views views = RepairControlServerTest.views(loop, rpc, store, members);
-        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, Set::of, Long.MAX_VALUE);
         Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
         context = new RepairContext(
                 loop,

@@ -11,6 +11,7 @@ import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
@@ -61,8 +62,8 @@ final class TwoOwners implements AutoCloseable {
     private RepairContext context(Store store) {
         Loop loop = owners.newLoop();
         Rpc port = owners.rpc(store.nodeId());
-        Views views = new Views(loop, port, store);
-        ReplicationQueue queue = new ReplicationQueue(loop, port, store, Set::of);
+        Views views = new Views(loop, port, store, Release.THIS, true);
+        ReplicationQueue queue = new ReplicationQueue(loop, port, store, Set::of, Long.MAX_VALUE);
         Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
         return new RepairContext(
                 loop,

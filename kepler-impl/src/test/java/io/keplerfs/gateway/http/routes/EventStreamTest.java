@@ -7,7 +7,8 @@ import io.keplerfs.cluster.monitor.EventLog;
 import io.keplerfs.gateway.http.EventReader;
 import io.keplerfs.gateway.http.FakeMonitor;
 import io.keplerfs.gateway.http.GatewayFixture;
-import io.keplerfs.gateway.web.message.GatewayLimits;
+import io.keplerfs.gateway.http.TestLimits;
+import io.keplerfs.gateway.http.TestTimeouts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class EventStreamTest {
 
     @Test
     void sixtyFourListenersShareOneQuestionAndHoldNoWorker() throws Exception {
-        try (GatewayFixture http = new GatewayFixture(GatewayLimits.defaults().withWorkers(1, 0))) {
+        try (GatewayFixture http = new GatewayFixture(TestLimits.defaults().withWorkers(1, 0))) {
             http.monitor.answer = new CompletableFuture<>();
             List<EventReader> listeners = new ArrayList<>();
             while (listeners.size() < EventFeed.MOST_STREAMS) {
@@ -68,8 +69,8 @@ class EventStreamTest {
 
     @Test
     void aListenerThatReadsNothingIsClosed() throws Exception {
-        var timeouts = GatewayLimits.Timeouts.defaults().withWriteStall(Duration.ofMillis(200));
-        try (GatewayFixture http = new GatewayFixture(GatewayLimits.defaults().withTimeouts(timeouts));
+        var timeouts = TestTimeouts.defaults().withWriteStall(Duration.ofMillis(200));
+        try (GatewayFixture http = new GatewayFixture(TestLimits.defaults().withTimeouts(timeouts));
                 EventReader stalled = listen(http)) {
             stalled.next("traffic");
             flood(http, 1);
@@ -79,7 +80,7 @@ class EventStreamTest {
 
     @Test
     void unreadEventsCountAgainstTheBudget() throws Exception {
-        try (GatewayFixture http = new GatewayFixture(GatewayLimits.defaults().withMemory(4 << 20))) {
+        try (GatewayFixture http = new GatewayFixture(TestLimits.defaults().withMemory(4 << 20))) {
             http.monitor.log().add(EventLog.Tone.PLAIN, "flood", FLOOD);
             try (EventReader stalled = listen(http)) {
                 assertThat(stalled.head).startsWith("HTTP/1.1 200");
@@ -90,8 +91,8 @@ class EventStreamTest {
 
     @Test
     void aStoppingNodeSaysByeAndWaitsForNoListener() throws Exception {
-        var timeouts = GatewayLimits.Timeouts.defaults().withDrain(Duration.ofMinutes(2));
-        try (GatewayFixture http = new GatewayFixture(GatewayLimits.defaults().withTimeouts(timeouts));
+        var timeouts = TestTimeouts.defaults().withDrain(Duration.ofMinutes(2));
+        try (GatewayFixture http = new GatewayFixture(TestLimits.defaults().withTimeouts(timeouts));
                 EventReader stalled = listen(http)) {
             stalled.next("traffic");
             flood(http, 1);

@@ -23,6 +23,8 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.cluster.monitor.TrafficMeter;
+import io.keplerfs.gateway.http.TestLimits;
+import io.keplerfs.gateway.http.TestTimeouts;
 import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.gateway.s3.S3Gateway;
@@ -30,7 +32,6 @@ import io.keplerfs.gateway.s3.permission.BucketAccess;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.web.WebOptions;
 import io.keplerfs.gateway.web.WebServer;
-import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.TrustedProxies;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
@@ -132,8 +133,8 @@ class FailingStoreTest {
     }
 
     private WebServer newServer() {
-        GatewayLimits limits = GatewayLimits.defaults()
-                .withTimeouts(GatewayLimits.Timeouts.defaults()
+        TestLimits limits = TestLimits.defaults()
+                .withTimeouts(TestTimeouts.defaults()
                         .withBodySilence(Duration.ofMillis(100))
                         .withDrain(Duration.ZERO));
         return new WebServer(
@@ -144,7 +145,7 @@ class FailingStoreTest {
                         Thread::new,
                         () -> System.nanoTime() + skippedNanos.get(),
                         InstantSource.system(),
-                        limits,
+                        limits.chosen(),
                         TrustedProxies.NONE),
                 new TrafficMeter());
     }
