@@ -19,7 +19,6 @@ import io.keplerfs.cli.admin.WebhookCommand;
 import io.keplerfs.cli.bench.BenchCommand;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.CatCommand;
-import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.commands.CompletionCommand;
 import io.keplerfs.cli.commands.ConflictsCommand;
 import io.keplerfs.cli.commands.Conversions;
@@ -38,6 +37,7 @@ import io.keplerfs.cli.commands.RbCommand;
 import io.keplerfs.cli.commands.RestoreCommand;
 import io.keplerfs.cli.commands.RmCommand;
 import io.keplerfs.cli.commands.StatCommand;
+import io.keplerfs.cli.commands.Subcommand;
 import io.keplerfs.cli.commands.SyncCommand;
 import io.keplerfs.cli.commands.TreeCommand;
 import io.keplerfs.cli.commands.UploadsCommand;
@@ -87,7 +87,7 @@ import picocli.CommandLine.Spec;
             "  kepler node --help           start a node",
             "'kepler COMMAND --help' shows the options and examples of a command."
         })
-public final class Kepler implements Runnable, ClusterCommand.Parent {
+public final class Kepler implements Runnable, Subcommand.Parent {
 
     /** Wide enough for the examples. */
     private static final int HELP_WIDTH = 110;
@@ -146,7 +146,7 @@ public final class Kepler implements Runnable, ClusterCommand.Parent {
         return commands(
                 environment,
                 Stream.of(
-                        new DemoCommand(environment),
+                        new DemoCommand(),
                         NodeCommand.spec(environment),
                         new PutCommand(),
                         new GetCommand(),
@@ -180,16 +180,16 @@ public final class Kepler implements Runnable, ClusterCommand.Parent {
                         new RbCommand(),
                         new BucketsCommand(),
                         new AccessCommand(),
-                        new ProfileCommand(environment),
+                        new ProfileCommand(),
                         new LinkCommand(),
                         new KeysCommand(),
                         new MirrorCommand(),
                         new WebhookCommand(),
                         new BackupCommand(),
-                        new RebuildCommand(environment),
-                        new BenchCommand(environment),
+                        new RebuildCommand(),
+                        new BenchCommand(),
                         new PrepareCommand(environment, Kepler::commands),
-                        new CompletionCommand(environment)));
+                        new CompletionCommand()));
     }
 
     private static CommandLine commands(CommandEnvironment environment, Stream<?> subcommands) {

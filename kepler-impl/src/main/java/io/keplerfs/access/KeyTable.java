@@ -14,12 +14,6 @@ public final class KeyTable {
     private final Map<String, StoredKey> keys = new ConcurrentHashMap<>();
     private final Users users = new Users();
 
-    public static KeyTable of(List<StoredKey> keys) {
-        KeyTable table = new KeyTable();
-        keys.forEach(table::put);
-        return table;
-    }
-
     public Optional<StoredKey> find(String id) {
         return Optional.ofNullable(keys.get(id));
     }

@@ -21,7 +21,7 @@ class UsersTest {
 
     @Test
     void keysWithOneUserIdAreOneUserAsTheOldestKeyDescribesIt() {
-        Users users = KeyTable.of(List.of(key("new", User.of("alice"), 2), key("old", ALICE, 1)))
+        Users users = tableOf(List.of(key("new", User.of("alice"), 2), key("old", ALICE, 1)))
                 .users();
 
         assertThat(users.byId("alice")).contains(ALICE);
@@ -32,7 +32,7 @@ class UsersTest {
     @Test
     void anAddressOfTwoUsersNamesNobody() {
         User mallory = new User("mallory", "Alice", ALICE.email());
-        Users users = KeyTable.of(List.of(key("one", ALICE, 1), key("two", mallory, 2), key("three", ALICE, 3)))
+        Users users = tableOf(List.of(key("one", ALICE, 1), key("two", mallory, 2), key("three", ALICE, 3)))
                 .users();
 
         assertThat(users.byEmail("alice@example.com")).isEmpty();
@@ -59,5 +59,11 @@ class UsersTest {
 
         assertThat(key.key().user()).isEqualTo(User.of("key"));
         assertThat(key.toBytes()).isEqualTo(earlier);
+    }
+
+    private static KeyTable tableOf(List<StoredKey> all) {
+        KeyTable table = new KeyTable();
+        all.forEach(table::put);
+        return table;
     }
 }

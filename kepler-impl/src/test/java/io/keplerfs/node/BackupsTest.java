@@ -47,7 +47,7 @@ class BackupsTest {
 
     @Test
     void aNodeWithoutADirectoryRefusesABackup() {
-        try (MemoryStore store = new MemoryStore(new NodeId(new UUID(1, 1)), Runnable::run)) {
+        try (MemoryStore store = new MemoryStore(new NodeId(new UUID(1, 1)), Runnable::run, () -> 1)) {
             assertThatThrownBy(() -> new Backups(store).run(home.resolve("backup.db")))
                     .hasCauseInstanceOf(UnavailableException.class)
                     .hasMessageContaining("does not keep its metadata in a data directory");

@@ -177,7 +177,7 @@ class RollingUpdateTest {
 
     @Test
     void noNodeMayBeStoppedWhileAnyNodeOwesACopy() throws Exception {
-        Store store = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run);
+        Store store = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run, () -> 1);
         start(KeplerOptions.inMemory("a", network));
         start(KeplerOptions.inMemory("b", network).store(() -> store));
         start(KeplerOptions.inMemory("c", network));
@@ -202,7 +202,7 @@ class RollingUpdateTest {
     @Test
     void noNodeMayBeStoppedBeforeANewOwnerHasTheChunksThatOnlyOneNodeHas() throws Exception {
         startThree();
-        Store forgetful = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run);
+        Store forgetful = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run, () -> 1);
         nodes.remove(0).close();
         start(KeplerOptions.inMemory("a", network).store(() -> forgetful));
         awaitRedundant();
@@ -217,7 +217,7 @@ class RollingUpdateTest {
             chunks.forEach(chunk -> tables.removeReferences(chunk, 1));
             return true;
         });
-        Store empty = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run);
+        Store empty = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run, () -> 1);
 
         nodes.remove(0).close();
         start(KeplerOptions.inMemory("b", network).store(() -> empty));

@@ -36,7 +36,7 @@ class NewPodReadinessTest {
 
     @Test
     void theFirstPodIsReadyAloneALaterOneWhenNoCopyIsOwedAndBothStayReadyWithoutAThird() throws Exception {
-        Store store = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run);
+        Store store = new MemoryStore(new NodeId(UUID.randomUUID()), Runnable::run, () -> 1);
         QueueRow copy = new QueueRow("manifest", new byte[0], store.nodeId(), 1, "test", 0, 0, Long.MAX_VALUE);
         KeplerNode a = start(KeplerOptions.inMemory("a", network).store(() -> store));
         awaitUp(a);

@@ -12,7 +12,6 @@ import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -60,18 +59,18 @@ public final class GcCommand extends ClientCommand {
         for (ChunkReport.Copy copy : report.copies()) {
             text.append(String.format(
                     "%n%s  %s   %-10s  %s",
-                    copy.node(), copy.owner() ? "owner" : "other", word(copy.state()), copy.why()));
+                    copy.node(), copy.owner() ? "owner" : "other", JsonShapes.word(copy.state()), copy.why()));
             for (ChunkReport.Need need : copy.references()) {
                 text.append(String.format(
                         "%n    %-7s since %s  upload %s  %s/%s",
-                        word(need.state()), need.since(), need.upload(), need.bucket(), Visible.name(need.key())));
+                        JsonShapes.word(need.state()),
+                        need.since(),
+                        need.upload(),
+                        need.bucket(),
+                        Visible.name(need.key())));
             }
         }
         return text.toString();
-    }
-
-    private static String word(Enum<?> state) {
-        return state.name().toLowerCase(Locale.ROOT);
     }
 
     private static JsonObject asJson(ChunkReport report) {
@@ -87,7 +86,7 @@ public final class GcCommand extends ClientCommand {
         JsonObject json = new JsonObject();
         json.addProperty("node", copy.node().toString());
         json.addProperty("owner", copy.owner());
-        json.addProperty("state", word(copy.state()));
+        json.addProperty("state", JsonShapes.word(copy.state()));
         json.addProperty("why", copy.why());
         JsonArray needs = new JsonArray();
         for (ChunkReport.Need need : copy.references()) {
@@ -95,7 +94,7 @@ public final class GcCommand extends ClientCommand {
             one.addProperty("upload", need.upload().toString());
             one.addProperty("bucket", need.bucket());
             one.addProperty("key", need.key());
-            one.addProperty("state", word(need.state()));
+            one.addProperty("state", JsonShapes.word(need.state()));
             one.addProperty("since", need.since().toString());
             needs.add(one);
         }

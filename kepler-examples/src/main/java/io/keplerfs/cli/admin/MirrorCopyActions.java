@@ -11,6 +11,7 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.settings.Settings;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -170,10 +170,12 @@ final class MirrorCopyActions {
             output.line(finding.detail());
         } else if (output.json() || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {
             output.result(
-                    () -> word(finding.outcome()) + " " + Visible.name(finding.key() + ": " + finding.detail()), () -> {
+                    () -> JsonShapes.word(finding.outcome()) + " "
+                            + Visible.name(finding.key() + ": " + finding.detail()),
+                    () -> {
                         JsonObject json = new JsonObject();
                         json.addProperty("key", finding.key());
-                        json.addProperty("outcome", word(finding.outcome()));
+                        json.addProperty("outcome", JsonShapes.word(finding.outcome()));
                         json.addProperty("detail", finding.detail());
                         return json;
                     });
@@ -187,21 +189,17 @@ final class MirrorCopyActions {
                 outcome -> report.count(outcome) - (outcome == MirrorCopy.Outcome.MISSING ? gaps : 0);
         String counts = Stream.of(MirrorCopy.Outcome.values())
                 .filter(outcome -> files.applyAsLong(outcome) > 0)
-                .map(outcome -> files.applyAsLong(outcome) + " " + word(outcome))
+                .map(outcome -> files.applyAsLong(outcome) + " " + JsonShapes.word(outcome))
                 .collect(Collectors.joining(", "));
         return counts.isEmpty() ? "no files" : counts + " (" + Amounts.bytes(report.bytes()) + " in order)";
     }
 
     private static JsonObject asJson(MirrorCopy.Report report, JsonObject json) {
         for (MirrorCopy.Outcome outcome : MirrorCopy.Outcome.values()) {
-            json.addProperty(word(outcome), report.count(outcome));
+            json.addProperty(JsonShapes.word(outcome), report.count(outcome));
         }
         json.addProperty("bytes", report.bytes());
         report.completeAt().ifPresent(time -> json.addProperty("completeAt", time.toString()));
         return json;
-    }
-
-    private static String word(MirrorCopy.Outcome outcome) {
-        return outcome.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -6,9 +6,9 @@ import com.google.gson.JsonPrimitive;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.Salvage.Outcome;
+import io.keplerfs.cli.commands.Subcommand;
 import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
             "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed.",
             "Exit code 4 means that the cluster has some files in another version. The others are restored."
         })
-public final class RebuildCommand implements Callable<Integer> {
+public final class RebuildCommand extends Subcommand implements Callable<Integer> {
     /** The action. Exactly one is required. */
     static final class Action {
         @Option(
@@ -86,15 +86,9 @@ public final class RebuildCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
 
-    private final CommandEnvironment environment;
-
-    public RebuildCommand(CommandEnvironment environment) {
-        this.environment = environment;
-    }
-
     @Override
     public Integer call() throws IOException {
-        Output output = outputOptions.on(environment);
+        Output output = outputOptions.on(environment());
         if (action.fromPeers) {
             return fromPeers(output).code();
         }
@@ -108,7 +102,7 @@ public final class RebuildCommand implements Callable<Integer> {
                 salvage.restoreAsDrill(action.drill, results::add);
                 output.note("start the drill with: kepler node --node-id drill --data-dir " + action.drill);
             } else {
-                try (KeplerCluster cluster = environment.connector().connect(action.into)) {
+                try (KeplerCluster cluster = environment().connector().connect(action.into)) {
                     salvage.restoreInto(cluster, result -> {
                         if (result.outcome() == Outcome.RESTORED) {
                             output.changes()

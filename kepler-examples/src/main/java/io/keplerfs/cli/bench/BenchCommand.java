@@ -2,8 +2,8 @@ package io.keplerfs.cli.bench;
 
 import io.keplerfs.cli.bench.target.Description;
 import io.keplerfs.cli.bench.target.StopSignal;
+import io.keplerfs.cli.commands.Subcommand;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.OutputOptions;
@@ -62,7 +62,7 @@ import picocli.CommandLine.Spec;
             "  kepler bench -w '4KiB clients=32 ops=put,get' -t 'local api=s3,http'",
             "  kepler bench -w '1GB files=1 ops=put,get' -t local -t 's3 url=http://127.0.0.1:9000 pids=4711'"
         })
-public final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand extends Subcommand implements Callable<Integer> {
     private static final List<String> DEFAULT_WORKLOADS = List.of(
             "4KiB clients=32 time=3s",
             "1MB clients=8 ops=put,get files=100 time=2s warmup=3s",
@@ -125,19 +125,13 @@ public final class BenchCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
 
-    private final CommandEnvironment environment;
-
-    public BenchCommand(CommandEnvironment environment) {
-        this.environment = environment;
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         checkOptions();
         List<Workload> workloads = (workloadLines.isEmpty() ? DEFAULT_WORKLOADS : workloadLines)
                 .stream().map(Workload::parse).toList();
         List<BenchTarget> targets = targets();
-        Output output = outputOptions.on(environment);
+        Output output = outputOptions.on(environment());
         boolean succeeded = true;
         try (StopSignal stop = new StopSignal(output);
                 WorkDirectory work = WorkDirectory.inside(parent, "kepler-bench-", keep)) {
@@ -175,7 +169,7 @@ public final class BenchCommand implements Callable<Integer> {
         url.ifPresent(urls -> lines.add(0, "http url=" + urls));
         List<BenchTarget> targets = (lines.isEmpty() ? Stream.of("local") : lines.stream())
                 .map(Description::new)
-                .flatMap(line -> BenchTarget.of(line, environment, timeout).stream())
+                .flatMap(line -> BenchTarget.of(line, environment(), timeout).stream())
                 .toList();
         if (targets.stream().map(BenchTarget::name).distinct().count() < targets.size()) {
             throw new IllegalArgumentException("two targets have the same name. Give each its own with name=TEXT");
@@ -243,7 +237,7 @@ public final class BenchCommand implements Callable<Integer> {
             target.cleanUp();
             return true;
         } catch (IOException failure) {
-            environment.err().println("kepler bench: " + Visible.name(String.valueOf(failure.getMessage())));
+            environment().err().println("kepler bench: " + Visible.name(String.valueOf(failure.getMessage())));
             return false;
         }
     }

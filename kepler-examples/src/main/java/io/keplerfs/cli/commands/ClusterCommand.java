@@ -15,18 +15,15 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
 
 /** Connects a command, or each of its actions, to a running cluster. */
-public abstract class ClusterCommand {
+public abstract class ClusterCommand extends Subcommand {
     static final String URL_VARIABLE = "KEPLER_URL";
     static final String DEFAULT_NODE =
             "KEPLER_URL, else the node that BIND_HOST and HTTP_PORT name, else http://127.0.0.1:3000";
@@ -53,14 +50,6 @@ public abstract class ClusterCommand {
 
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
-
-    @ParentCommand
-    private @Nullable Parent parent;
-
-    /** The command above, which has the environment of all commands. */
-    public interface Parent {
-        CommandEnvironment environment();
-    }
 
     /** What an action does with the cluster. */
     protected interface Call {
@@ -120,10 +109,6 @@ public abstract class ClusterCommand {
 
     public Output output() {
         return outputOptions.on(environment());
-    }
-
-    public CommandEnvironment environment() {
-        return Objects.requireNonNull(parent, "parent command").environment();
     }
 
     /** Returns the option if it is given, else the variable, else the address of the node with the same environment. */

@@ -35,20 +35,14 @@ import picocli.CommandLine.Parameters;
             "  kepler profile set prod --url https://files.example:3000 --key-stdin < key.txt",
             "  kepler --profile prod ls"
         })
-public final class ProfileCommand {
+public final class ProfileCommand extends Subcommand {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
-
-    private final CommandEnvironment environment;
-
-    public ProfileCommand(CommandEnvironment environment) {
-        this.environment = environment;
-    }
 
     @Command(name = "list", aliases = "ls", description = "Shows all profiles, or one.")
     void list(@Mixin Name given) throws IOException {
         Optional<String> name = given.checked();
-        Output output = outputOptions.on(environment);
+        Output output = outputOptions.on(environment());
         output.note("Profiles in " + profiles().file());
         (name.isPresent() ? List.of(profiles().get(name.get())) : profiles().list())
                 .forEach(profile -> print(profile, output));
@@ -57,9 +51,9 @@ public final class ProfileCommand {
     @Command(name = "set", description = "Creates or changes a profile. Without a name, that is 'default'.")
     void set(@Mixin Name given, @Mixin Change change) throws IOException {
         String name = given.checked().orElse(Profiles.DEFAULT);
-        Profile profile = change.applyTo(name, environment, profiles().find(name));
+        Profile profile = change.applyTo(name, environment(), profiles().find(name));
         profiles().set(profile);
-        Output output = outputOptions.on(environment);
+        Output output = outputOptions.on(environment());
         output.note("Saved in " + profiles().file());
         print(profile, output);
     }
@@ -68,11 +62,11 @@ public final class ProfileCommand {
     void remove(@Mixin Name given) throws IOException {
         require(given.checked().isPresent(), "'remove' needs the name of a profile");
         profiles().remove(given.checked().orElseThrow());
-        outputOptions.on(environment).note("Removed from " + profiles().file());
+        outputOptions.on(environment()).note("Removed from " + profiles().file());
     }
 
     private Profiles profiles() {
-        return Profiles.ofUser(environment.variables());
+        return Profiles.ofUser(environment().variables());
     }
 
     /** Also takes what people add out of habit, because picocli would repeat it in its error. */

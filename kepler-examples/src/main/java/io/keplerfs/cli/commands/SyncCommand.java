@@ -76,7 +76,7 @@ public final class SyncCommand extends ClientCommand {
     @Override
     public void check() {
         require(
-                isStored(from) || isStored(to),
+                FilePath.hasScheme(from) || FilePath.hasScheme(to),
                 "'" + from + "' and '" + to
                         + "' are both local. Write the folder of the cluster as kepler://BUCKET/PREFIX/");
         if (delete && !folder.hasIncludes() && (from.equals("/") || to.equals("/"))) {
@@ -85,13 +85,13 @@ public final class SyncCommand extends ClientCommand {
         }
         folder.check(true);
         maxDelete.check();
-        if (isStored(from)) {
-            folder.checkGlobsIn(stored(from));
+        if (FilePath.hasScheme(from)) {
+            folder.checkGlobsIn(FilePath.parse(from));
         } else {
             folder.checkGlobsIn(FolderFlags.directory(from));
         }
-        if (isStored(to)) {
-            folder.checkTarget(stored(to));
+        if (FilePath.hasScheme(to)) {
+            folder.checkTarget(FilePath.parse(to));
         } else {
             folder.checkGlobsIn(FolderFlags.directory(to));
         }
@@ -99,34 +99,26 @@ public final class SyncCommand extends ClientCommand {
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
-        if (!isStored(to)) {
-            Folder source = stored(from).folderIn(cluster);
+        if (!FilePath.hasScheme(to)) {
+            Folder source = FilePath.parse(from).folderIn(cluster);
             Path target = FolderFlags.directory(to);
             return folder.run(output, Verb.DOWNLOAD, target, options -> source.syncTo(target, refined(options)));
         }
-        Folder target = stored(to).folderIn(cluster);
+        Folder target = FilePath.parse(to).folderIn(cluster);
         if (createBucket && !folder.dryRun()) {
             MbCommand.ensure(cluster, target.bucket().name(), output);
         }
-        return isStored(from)
+        return FilePath.hasScheme(from)
                 ? folder.run(
                         output,
                         Verb.COPY,
                         target,
-                        options -> stored(from).folderIn(cluster).syncTo(target, refined(options)))
+                        options -> FilePath.parse(from).folderIn(cluster).syncTo(target, refined(options)))
                 : folder.run(
                         output,
                         Verb.UPLOAD,
                         target,
                         options -> target.syncFrom(FolderFlags.directory(from), refined(options)));
-    }
-
-    private static boolean isStored(String name) {
-        return FilePath.hasScheme(name);
-    }
-
-    private static FilePath stored(String name) {
-        return FilePath.parse(name);
     }
 
     private FolderOptions refined(FolderOptions common) {

@@ -44,10 +44,6 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         }
     }
 
-    static NodeSettings read(Map<String, String> environment, Map<String, String> flags) {
-        return read(ConfigFile.NONE, environment, flags);
-    }
-
     /**
      * Reads all settings. A flag overrides its variable, and that overrides the file. An empty value counts as not set, see {@link Reading#checkEmpty}.
      *

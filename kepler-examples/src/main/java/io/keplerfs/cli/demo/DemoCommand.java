@@ -1,9 +1,9 @@
 package io.keplerfs.cli.demo;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.cli.commands.Subcommand;
 import io.keplerfs.cli.commands.Wildcards;
 import io.keplerfs.cli.console.Amounts;
-import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "  kepler demo ~/Pictures      store your own files",
             "  kepler demo --stay          then keep five busy nodes running, to see them in a browser"
         })
-public final class DemoCommand implements Callable<Integer> {
+public final class DemoCommand extends Subcommand implements Callable<Integer> {
     private static final int SHOWN_PROBLEMS = 5;
     private static final Duration GROWTH_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration TRAFFIC_PAUSE = Duration.ofMillis(500);
@@ -75,15 +75,9 @@ public final class DemoCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions outputOptions = new OutputOptions();
 
-    private final CommandEnvironment environment;
-
-    public DemoCommand(CommandEnvironment environment) {
-        this.environment = environment;
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Output output = outputOptions.on(environment);
+        Output output = outputOptions.on(environment());
         Extent extent = small ? Extent.SMALL : Extent.FULL;
         long seed = System.nanoTime();
         List<ContentSource> files = paths.isEmpty() ? Corpus.ofThisJdk(extent) : Corpus.of(paths);
@@ -102,7 +96,7 @@ public final class DemoCommand implements Callable<Integer> {
     private ExitCode runDemo(
             WorkDirectory work, Output output, List<ContentSource> files, List<ContentSource> outageFiles)
             throws IOException, InterruptedException {
-        try (DemoCluster cluster = new DemoCluster(environment, work.path(), output)) {
+        try (DemoCluster cluster = new DemoCluster(environment(), work.path(), output)) {
             Runnable closeCluster = cluster::close;
             work.closeAtShutdown(() -> {
                 output.end();
@@ -126,7 +120,7 @@ public final class DemoCommand implements Callable<Integer> {
         List<String> urls = cluster.urls();
         cluster.awaitOwners(GROWTH_TIMEOUT);
         try (Observatory observatory = new Observatory(
-                urls.stream().map(environment.connector()::connect).toList())) {
+                urls.stream().map(environment().connector()::connect).toList())) {
             observatory.startTraffic(TRAFFIC_PAUSE);
             output.note("The cluster is running until Ctrl-C: " + String.join("  ", urls));
             output.note("Try: kepler ls demo --url " + cluster.urlC());

@@ -162,6 +162,7 @@ class MeasuringTest {
                         "examplebucket.s3.amazonaws.com",
                         "/?max-keys=2&prefix=J",
                         emptyPayload,
+                        "",
                         Instant.parse("2013-05-24T00:00:00Z")))
                 .endsWith("Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7\r\n");
     }

@@ -26,7 +26,8 @@ class MissingValuesTest {
             DATA_DIR           | ${DATA:-x}            | no shell has replaced
             """)
     void aNewNodeRefusesIt(String name, String value, String why) {
-        assertThatThrownBy(() -> NodeSettings.read(Map.of("NODE_ID", "never-started", name, value), Map.of()))
+        assertThatThrownBy(() ->
+                        NodeSettings.read(ConfigFile.NONE, Map.of("NODE_ID", "never-started", name, value), Map.of()))
                 .hasMessageContaining(why);
     }
 
@@ -35,7 +36,8 @@ class MissingValuesTest {
         Map<String, String> variables = Map.of(
                 "NODE_ID", "never-started", "INITIAL_KEY_ID", "app", "INITIAL_KEY_SECRET", "${THE_SECRET_OF_APP}");
 
-        assertThatThrownBy(() -> NodeSettings.read(variables, Map.of())).hasMessageContaining("nothing has expanded");
+        assertThatThrownBy(() -> NodeSettings.read(ConfigFile.NONE, variables, Map.of()))
+                .hasMessageContaining("nothing has expanded");
         assertThatThrownBy(() -> Credentials.from(Map.of("KEPLER_KEY", "${KEY}")))
                 .hasMessageContaining("nothing has expanded");
         assertThatThrownBy(() -> KeplerOptions.builder().dataDirectory(Path.of("${app.home}")))

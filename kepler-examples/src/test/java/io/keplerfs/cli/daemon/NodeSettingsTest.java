@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeSettingsTest {
     private static NodeSettings read(Map<String, String> environment) {
-        return NodeSettings.read(environment, Map.of());
+        return NodeSettings.read(ConfigFile.NONE, environment, Map.of());
     }
 
     private static Map<String, String> nodeAnd(String name, String value) {
@@ -70,7 +70,8 @@ class NodeSettingsTest {
 
     @Test
     void aCertificateWithoutItsKeyIsRefused() {
-        assertThatThrownBy(() -> NodeSettings.read(Map.of("NODE_ID", "a", "HTTP_TLS_CERT", "http.crt"), Map.of()))
+        assertThatThrownBy(() -> NodeSettings.read(
+                        ConfigFile.NONE, Map.of("NODE_ID", "a", "HTTP_TLS_CERT", "http.crt"), Map.of()))
                 .hasMessageContaining("Set HTTP_TLS_KEY too");
     }
 
@@ -331,7 +332,9 @@ class NodeSettingsTest {
     @Test
     void aFlagWinsOverTheEnvironmentAndEmptyMeansNotSet() {
         NodeSettings settings = NodeSettings.read(
-                Map.of("NODE_ID", "from-env", "HTTP_PORT", "3001", "ZONE", ""), Map.of("NODE_ID", "from-flag"));
+                ConfigFile.NONE,
+                Map.of("NODE_ID", "from-env", "HTTP_PORT", "3001", "ZONE", ""),
+                Map.of("NODE_ID", "from-flag"));
 
         assertThat(settings.options().label()).isEqualTo("from-flag");
         assertThat(settings.options().httpPort()).isEqualTo(3001);
@@ -385,8 +388,8 @@ class NodeSettingsTest {
                         .options()
                         .clusterSecret())
                 .contains("correct horse battery");
-        assertThatThrownBy(() ->
-                        NodeSettings.read(Map.of("NODE_ID", "a"), Map.of("CLUSTER_SECRET", "correct horse battery")))
+        assertThatThrownBy(() -> NodeSettings.read(
+                        ConfigFile.NONE, Map.of("NODE_ID", "a"), Map.of("CLUSTER_SECRET", "correct horse battery")))
                 .hasMessageContaining("CLUSTER_SECRET_FILE")
                 .hasMessageNotContaining("horse");
     }

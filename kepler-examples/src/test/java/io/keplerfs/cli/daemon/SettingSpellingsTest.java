@@ -112,7 +112,7 @@ class SettingSpellingsTest {
     @Test
     void everySpellingMeansTheCleanValue() throws IOException {
         assertThat(NodeVariable.all()).map(NodeVariable::name).hasSameElementsAs(VALUES.keySet());
-        String expected = meaning(NodeSettings.read(clean(), Map.of()));
+        String expected = meaning(NodeSettings.read(ConfigFile.NONE, clean(), Map.of()));
         int seeds = Integer.getInteger("seeds", 4 * Integer.getInteger("seeds.times", 1));
         for (int seed = 0; seed < seeds; seed++) {
             Random random = new Random(seed);
@@ -154,13 +154,13 @@ class SettingSpellingsTest {
                     any(List.of("", "export ", "  "), random) + name + any(List.of("=", " = "), random) + spelling;
             return NodeSettings.read(ConfigFile.read(save(line, random)), environment, Map.of());
         } else if (source == 1 && !variable.isSecret()) {
-            return NodeSettings.read(environment, Map.of(name, spelling));
+            return NodeSettings.read(ConfigFile.NONE, environment, Map.of(name, spelling));
         } else if (source == 2 && !name.contains("_TLS_")) {
             environment.put(name + "_FILE", save(spelling, random).toString());
         } else {
             environment.put(name, spelling);
         }
-        return NodeSettings.read(environment, Map.of());
+        return NodeSettings.read(ConfigFile.NONE, environment, Map.of());
     }
 
     private Path save(String line, Random random) throws IOException {
@@ -173,12 +173,13 @@ class SettingSpellingsTest {
 
     @Test
     void whatTheReportPrintsMeansTheSame() {
-        NodeSettings first = NodeSettings.read(clean(), Map.of());
+        NodeSettings first = NodeSettings.read(ConfigFile.NONE, clean(), Map.of());
         Map<String, String> printed = clean();
         first.effective().stream()
                 .filter(setting -> !setting.value().equals("(set)"))
                 .forEach(setting -> printed.put(setting.name(), setting.value()));
 
-        assertThat(meaning(NodeSettings.read(printed, Map.of()))).isEqualTo(meaning(first));
+        assertThat(meaning(NodeSettings.read(ConfigFile.NONE, printed, Map.of())))
+                .isEqualTo(meaning(first));
     }
 }

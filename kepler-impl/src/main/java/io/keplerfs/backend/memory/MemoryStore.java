@@ -38,12 +38,8 @@ public final class MemoryStore implements Store {
     /**
      * @param nodeId id of the store's node
      * @param executor runs the calls and the callbacks, on any number of threads
+     * @param wallMillis clock for the age of references and trash, in milliseconds since 1970. Used on the executor
      */
-    public MemoryStore(NodeId nodeId, Executor executor) {
-        this(nodeId, executor, () -> 1);
-    }
-
-    /** @param wallMillis clock for the age of references and trash, in milliseconds since 1970. Used on the executor */
     public MemoryStore(NodeId nodeId, Executor executor, LongSupplier wallMillis) {
         this.nodeId = nodeId;
         this.wallMillis = wallMillis;

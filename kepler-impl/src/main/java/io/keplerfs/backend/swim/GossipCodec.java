@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
@@ -275,7 +274,7 @@ final class GossipCodec {
     }
 
     private static void card(WireWriter out, ClusterCard card) {
-        cluster(out, card.clusterId());
+        out.optional(card.clusterId(), WireWriter::uuid);
         out.uint(card.members()).bool(card.hasData()).uint(card.replicationFactor());
         // Earlier versions know no founder. They understand the cards of nodes in a cluster, which have none.
         card.founder().ifPresent(out::node);
@@ -283,20 +282,11 @@ final class GossipCodec {
 
     private static ClusterCard card(WireReader in) {
         return new ClusterCard(
-                cluster(in),
+                in.optional(WireReader::uuid),
                 in.uint(),
                 in.bool(),
                 in.uint(),
                 in.remaining() > 0 ? Optional.of(in.node()) : Optional.empty());
-    }
-
-    private static void cluster(WireWriter out, Optional<UUID> cluster) {
-        out.bool(cluster.isPresent());
-        cluster.ifPresent(out::uuid);
-    }
-
-    private static Optional<UUID> cluster(WireReader in) {
-        return in.bool() ? Optional.of(in.uuid()) : Optional.empty();
     }
 
     private static int bounded(String name, int value, int most) {

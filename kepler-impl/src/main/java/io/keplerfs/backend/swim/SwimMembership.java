@@ -45,12 +45,8 @@ public final class SwimMembership implements Membership {
     /**
      * @param nanoClock monotonic clock in nanoseconds, for all periods and ages
      * @param random source of the key material of this run
+     * @param seedProvider is asked instead of {@link Local#seeds}
      */
-    public SwimMembership(LongSupplier nanoClock, SecureRandom random) {
-        this(nanoClock, random, Optional.empty());
-    }
-
-    /** @param seedProvider is asked instead of {@link Local#seeds} */
     public SwimMembership(LongSupplier nanoClock, SecureRandom random, Optional<SeedProvider> seedProvider) {
         this.seedProvider = seedProvider;
         this.nanoClock = nanoClock;

@@ -34,7 +34,7 @@ class MemoryStoreTest extends StoreContract {
     void nothingRunsBeforeTheExecutorSaysSoAndThenInOrder() {
         Deque<Runnable> later = new ArrayDeque<>();
         List<Integer> ran = new ArrayList<>();
-        try (Store store = new MemoryStore(NODE, later::add)) {
+        try (Store store = new MemoryStore(NODE, later::add, () -> 1)) {
             CompletableFuture<Boolean> first = store.write(transaction -> ran.add(1));
             store.read(snapshot -> ran.add(2));
             store.write(transaction -> ran.add(3));

@@ -34,7 +34,7 @@ final class LoopbackNode implements Membership.Host, AutoCloseable {
 
     LoopbackNode(int number, long incarnation, Optional<UUID> cluster, LongSupplier nanoClock) throws IOException {
         this.cluster = cluster;
-        membership = new SwimMembership(nanoClock, new SecureRandom());
+        membership = new SwimMembership(nanoClock, new SecureRandom(), Optional.empty());
         int port = membership.bind("127.0.0.1", 0);
         NodeAddress address = new NodeAddress("127.0.0.1", 0, port, 0);
         self = new MemberInfo(

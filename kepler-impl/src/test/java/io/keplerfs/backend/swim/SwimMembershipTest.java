@@ -352,7 +352,7 @@ class SwimMembershipTest {
     @Test
     void aPortInUseIsReportedWithTheSettingToChange() throws Exception {
         LoopbackNode one = node(1, 1, ONE);
-        SwimMembership second = new SwimMembership(System::nanoTime, new SecureRandom());
+        SwimMembership second = new SwimMembership(System::nanoTime, new SecureRandom(), Optional.empty());
 
         assertThatThrownBy(() -> second.bind("127.0.0.1", one.port()))
                 .isInstanceOf(IOException.class)

@@ -47,7 +47,7 @@ class CopyRecoveryTest {
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);
     private final SimProcess loop = new SimProcess(world, 0);
     private final Set<ChunkId> quarantined = new HashSet<>(Set.of(CHUNK));
-    private final Store store = quarantining(new MemoryStore(SELF, Runnable::run), quarantined);
+    private final Store store = quarantining(new MemoryStore(SELF, Runnable::run, () -> 1), quarantined);
     private final Rpc rpc = network.attach(SELF, loop);
     private final ReplicationQueue queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(2)), Long.MAX_VALUE);
     private int asked;
@@ -105,7 +105,7 @@ class CopyRecoveryTest {
         ChunkHandoff handoff = new ChunkHandoff(loop, rpc, store, queue, views, bandwidth);
         new ChunkServer(rpc, store, (tables, upload) -> false).start();
         for (int peer = 2; peer <= 3; peer++) {
-            Store theirs = new MemoryStore(id(peer), Runnable::run);
+            Store theirs = new MemoryStore(id(peer), Runnable::run, () -> 1);
             theirs.writeChunk(CHUNK, BYTES.duplicate()).join();
             new ChunkServer(network.attach(id(peer), new SimProcess(world, 0)), theirs, (tables, upload) -> false)
                     .start();

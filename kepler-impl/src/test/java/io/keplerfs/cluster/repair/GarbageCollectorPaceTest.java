@@ -68,7 +68,7 @@ class GarbageCollectorPaceTest {
     }
 
     private static Store filled(NodeId id) {
-        Store store = new MemoryStore(id, Runnable::run);
+        Store store = new MemoryStore(id, Runnable::run, () -> 1);
         for (int i = 0; i < CHUNKS; i++) {
             ByteBuffer bytes = ByteBuffer.allocate(SIZE).putInt(0, i);
             ChunkId chunk = ChunkId.of(bytes.duplicate());

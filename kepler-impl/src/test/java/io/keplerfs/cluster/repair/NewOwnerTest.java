@@ -39,7 +39,7 @@ class NewOwnerTest {
 
     private final SimLoop world = new SimLoop(1);
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);
-    private final Store store = new MemoryStore(id(SELF), Runnable::run);
+    private final Store store = new MemoryStore(id(SELF), Runnable::run, () -> 1);
     private long maxQueued = 100_000;
     private long epochBefore = 4;
     private Set<Long> down = Set.of();
@@ -48,7 +48,7 @@ class NewOwnerTest {
 
     /** Each chunk has two references. */
     private static Store filled(long node) {
-        Store filled = new MemoryStore(id(node), Runnable::run);
+        Store filled = new MemoryStore(id(node), Runnable::run, () -> 1);
         for (int i = 0; i < CHUNKS; i++) {
             ByteBuffer bytes = ByteBuffer.allocate(8).putLong(0, i);
             ChunkId chunk = ChunkId.of(bytes.duplicate());
@@ -80,7 +80,7 @@ class NewOwnerTest {
 
     /** A node that only answers. It was informed in the view before, or else has no references yet. */
     private void peer(long number, List<Long> members) {
-        Store disk = uninformed.contains(number) ? new MemoryStore(id(number), Runnable::run) : filled(number);
+        Store disk = uninformed.contains(number) ? new MemoryStore(id(number), Runnable::run, () -> 1) : filled(number);
         ComparingNode peer = node(disk, members);
         DigestServer server = new DigestServer(
                 disk, peer.context.views(), peer.antiEntropy.references, () -> uninformed.contains(number) ? 3 : 4);

@@ -82,7 +82,7 @@ class QuarantineEndTest {
                 .join();
         assertThat(state()).contains(ChunkRow.State.QUARANTINE);
         for (int node = 2; node <= 4; node++) {
-            others.put(node, new MemoryStore(new NodeId(new UUID(0, node)), Runnable::run));
+            others.put(node, new MemoryStore(new NodeId(new UUID(0, node)), Runnable::run, () -> 1));
         }
     }
 

@@ -94,7 +94,7 @@ public class RepairControlServerTest {
         final RepairControlClient repair;
 
         Member(long number) {
-            store = new MemoryStore(id(number), Runnable::run);
+            store = new MemoryStore(id(number), Runnable::run, () -> 1);
             Rpc rpc = network.attach(id(number), loop);
             Views views = views(loop, rpc, store, List.of(1L, 2L, 3L));
             queue = new ReplicationQueue(loop, rpc, store, () -> Set.of(id(1), id(2), id(3)), Long.MAX_VALUE);

@@ -44,7 +44,7 @@ class ChunkHandoffTest {
     private final SimLoop world = new SimLoop(1);
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);
     private final SimProcess loop = new SimProcess(world, 0);
-    private final Store store = new MemoryStore(SELF, Runnable::run);
+    private final Store store = new MemoryStore(SELF, Runnable::run, () -> 1);
     private final Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
     private ReplicationQueue queue;
     private ChunkHandoff delivery;

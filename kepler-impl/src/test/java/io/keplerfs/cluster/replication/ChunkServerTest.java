@@ -41,7 +41,7 @@ class ChunkServerTest {
     private final Rpc owner = network.attach(OWNER, new SimProcess(world, 0));
     private final ChunkClient other =
             new ChunkClient(network.attach(new NodeId(new UUID(0, 2)), new SimProcess(world, 0)));
-    private final Store store = new MemoryStore(OWNER, Runnable::run);
+    private final Store store = new MemoryStore(OWNER, Runnable::run, () -> 1);
 
     /** The writes that wait, by the name of their method. */
     private final Map<String, CompletableFuture<Void>> waiting = new HashMap<>();

@@ -40,7 +40,7 @@ class ReplicationQueueTest {
 
     private final SimLoop world = new SimLoop(1);
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);
-    private final Store store = new MemoryStore(SELF, Runnable::run);
+    private final Store store = new MemoryStore(SELF, Runnable::run, () -> 1);
     private final List<String> asked = new ArrayList<>();
 
     private Rpc rpc(SimProcess loop) {

@@ -92,7 +92,7 @@ class RunTest {
     }
 
     private static MemoryStore newStore() {
-        return new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run);
+        return new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run, () -> 1);
     }
 
     private static MemoryStore copyOf(MemoryStore original) {

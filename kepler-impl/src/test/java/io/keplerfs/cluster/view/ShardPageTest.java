@@ -27,7 +27,7 @@ class ShardPageTest {
     private static final NodeId NODE = new NodeId(new UUID(0, 1));
     private static final Ring RING = Ring.of(List.of(new RingMember(NODE, "", 1)), 1, Ring.DEFAULT_PARTITION_BITS);
 
-    private final MemoryStore store = new MemoryStore(NODE, Runnable::run);
+    private final MemoryStore store = new MemoryStore(NODE, Runnable::run, () -> 1);
     private int rowsRead;
     private int pages;
 

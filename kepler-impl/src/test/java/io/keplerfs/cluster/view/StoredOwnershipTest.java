@@ -21,7 +21,7 @@ class StoredOwnershipTest {
     private static final NodeId ME = id(4);
     private static final RegisterKey VIEW = new RegisterKey(OwnerLookup.VIEW_BUCKET, 0, "7");
 
-    private final MemoryStore store = new MemoryStore(ME, Runnable::run);
+    private final MemoryStore store = new MemoryStore(ME, Runnable::run, () -> 1);
     private StoredOwnership stored = new StoredOwnership(ME);
 
     private static NodeId id(long number) {

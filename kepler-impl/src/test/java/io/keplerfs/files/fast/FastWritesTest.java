@@ -31,7 +31,7 @@ class FastWritesTest {
     private static final VersionId VERSION = new VersionId(new UUID(3, 4));
 
     private final SimLoop world = new SimLoop(1);
-    private final Store store = new MemoryStore(SELF, Runnable::run);
+    private final Store store = new MemoryStore(SELF, Runnable::run, () -> 1);
     private final FileServices services = LoneNode.services(world, store);
     private final FastWrites fast = services.fastWrites;
 

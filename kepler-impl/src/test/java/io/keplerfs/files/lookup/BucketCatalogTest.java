@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class BucketCatalogTest {
     private static final BucketRecord RECORD = new BucketRecord(12, 16, BucketSettings.DEFAULTS);
 
-    private final Store store = new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run);
+    private final Store store = new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run, () -> 1);
 
     private static RegisterValue value(boolean absent) {
         byte[] payload = absent ? new byte[0] : RECORD.toBytes();

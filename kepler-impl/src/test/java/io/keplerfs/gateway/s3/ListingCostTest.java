@@ -58,7 +58,7 @@ class ListingCostTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        Store store = new MemoryStore(new NodeId(new UUID(1, 1)), ForkJoinPool.commonPool());
+        Store store = new MemoryStore(new NodeId(new UUID(1, 1)), ForkJoinPool.commonPool(), () -> 1);
         node = ListedNode.start(ListedNode.options(directory)
                 .store(() -> proxy(Store.class, (self, method, given) -> {
                     if (method.getName().equals("read")) {

@@ -41,13 +41,12 @@ public final class SignatureV4 {
         }
     }
 
-    /** Returns the header lines to send. Path and query must be canonical: encoded, and the parameters sorted. */
-    public String headers(String method, String host, String pathAndQuery, String payloadHash, Instant now) {
-        return headers(method, host, pathAndQuery, payloadHash, "", now);
-    }
-
-    /** @param copySource empty unless the request is a copy */
-    String headers(
+    /**
+     * Returns the header lines to send. Path and query must be canonical: encoded, and the parameters sorted.
+     *
+     * @param copySource empty unless the request is a copy
+     */
+    public String headers(
             String method, String host, String pathAndQuery, String payloadHash, String copySource, Instant now) {
         if (now.getEpochSecond() != second) {
             deriveKey(now);

@@ -104,11 +104,6 @@ enum Need {
     }
 
     boolean isMetBy(Rights ofKey, String bucket) {
-        for (Right right : rights) {
-            if (!ofKey.allows(right, bucket)) {
-                return false;
-            }
-        }
-        return true;
+        return rights.stream().allMatch(right -> ofKey.allows(right, bucket));
     }
 }

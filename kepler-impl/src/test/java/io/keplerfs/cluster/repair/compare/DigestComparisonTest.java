@@ -40,7 +40,7 @@ class DigestComparisonTest {
     private static final NodeId WRITER = new NodeId(new UUID(0, 9));
     private static final int ONE_CELL = DigestCell.of(key(0)).number();
 
-    private final Store mine = new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run);
+    private final Store mine = new MemoryStore(new NodeId(new UUID(0, 1)), Runnable::run, () -> 1);
     private final Store theirs = new MemoryStore(new NodeId(new UUID(0, 2)), Runnable::run, () -> 1);
     private final TwoOwners owners = new TwoOwners(mine, theirs);
 

@@ -104,7 +104,7 @@ class SignatureTest {
     private final SimLoop world = new SimLoop(1);
     private List<StoredKey> stored = List.of(key(AWS_ID, AWS_SECRET));
     private final KeyCache keys =
-            new KeyCache(new SimProcess(world, 0), () -> CompletableFuture.completedFuture(KeyTable.of(stored)));
+            new KeyCache(new SimProcess(world, 0), () -> CompletableFuture.completedFuture(tableOf(stored)));
     private Instant now = AWS_TIME;
     private final Authenticator authenticator = new Authenticator(keys, () -> now, Optional::empty, true);
     private Authentication authentication = new Authentication(authenticator, () -> now, true);
@@ -316,5 +316,11 @@ class SignatureTest {
                 .withThrowableThat()
                 .withCauseInstanceOf(UnavailableException.class);
         assertThat(authentication.check(new RecordedRequest(GET).head)).isCompleted();
+    }
+
+    private static KeyTable tableOf(List<StoredKey> all) {
+        KeyTable table = new KeyTable();
+        all.forEach(table::put);
+        return table;
     }
 }
