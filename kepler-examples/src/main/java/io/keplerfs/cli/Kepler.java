@@ -189,7 +189,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
                         new RebuildCommand(),
                         new BenchCommand(),
                         new PrepareCommand(environment, Kepler::commands),
-                        new CompletionCommand()));
+                        new CompletionCommand(environment)));
     }
 
     private static CommandLine commands(CommandEnvironment environment, Stream<?> subcommands) {

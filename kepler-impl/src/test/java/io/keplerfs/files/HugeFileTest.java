@@ -10,9 +10,9 @@ import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.files.content.StreamChunker;
 import io.keplerfs.files.content.Upload;
-import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
@@ -177,7 +177,7 @@ class HugeFileTest {
                 "files/huge",
                 new Sparse(bytes),
                 ProgressListener.NONE,
-                new ApplicationCalls("huge"),
+                TestCalls.of("huge"),
                 node.workers().blocking());
         Manifest manifest = cluster.await(chunker.store(source));
         assertThat(upload.owners()).hasSize(1);

@@ -40,10 +40,10 @@ import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.cluster.view.ViewProposer;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
-import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
@@ -191,7 +191,7 @@ public final class VirtualNode {
                             mock(ClusterRepair.class),
                             SignedLink.Signer.NONE,
                             files -> mock(Mirrors.class)),
-                    new ApplicationCalls(info.label()),
+                    TestCalls.of(info.label()),
                     Runnable::run);
             new ChunkServer(rpc, store, cluster.uploadRetention()).start();
             audit = new ManifestAudit(repair, cluster.versionChunks());

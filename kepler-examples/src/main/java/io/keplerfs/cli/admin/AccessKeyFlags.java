@@ -1,6 +1,6 @@
 package io.keplerfs.cli.admin;
 
-import static io.keplerfs.cli.commands.ClusterCommand.require;
+import static io.keplerfs.cli.commands.Subcommand.require;
 
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;

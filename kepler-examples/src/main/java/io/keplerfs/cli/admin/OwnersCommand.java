@@ -56,10 +56,9 @@ public final class OwnersCommand extends ClientCommand {
     @Override
     public void check() {
         path.requireKey();
-        if (from < 0 || limit < 1 || limit > MAX_LIMIT) {
-            throw new IllegalArgumentException("--from is " + from + " and --limit is " + limit
-                    + ". Allowed are 0 or more, and 1 to " + MAX_LIMIT);
-        }
+        require(
+                from >= 0 && limit >= 1 && limit <= MAX_LIMIT,
+                "--from is " + from + " and --limit is " + limit + ". Allowed are 0 or more, and 1 to " + MAX_LIMIT);
     }
 
     /** @param members labels of the nodes by id */

@@ -12,7 +12,6 @@ import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
-import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +23,6 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -83,12 +81,9 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
             description = "Data directories, backups of metadata, and copies of chunks/.")
     private List<Path> sources = new ArrayList<>();
 
-    @Mixin
-    private final OutputOptions outputOptions = new OutputOptions();
-
     @Override
     public Integer call() throws IOException {
-        Output output = outputOptions.on(environment());
+        Output output = output();
         if (action.fromPeers) {
             return fromPeers(output).code();
         }
@@ -123,9 +118,7 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
     }
 
     private ExitCode fromPeers(Output output) throws IOException {
-        if (sources.size() != 1) {
-            throw new IllegalArgumentException("--from-peers takes one directory. The other nodes must be running");
-        }
+        require(sources.size() == 1, "--from-peers takes one directory. The other nodes must be running");
         Salvage.Renewed renewed = Salvage.renew(sources.get(0), part -> {
             if (part % 64 == 0) {
                 output.note("read " + part * 100 / 256 + " % of the chunks");

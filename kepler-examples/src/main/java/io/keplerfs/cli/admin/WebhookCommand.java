@@ -97,10 +97,9 @@ public final class WebhookCommand extends FollowerCommand {
         for (String field : text.split("[,;\\s]\\s*(?=\\w+=)", -1)) {
             String[] pair = field.split("=", 2);
             String name = Words.keyword(pair[0]);
-            if (pair.length < 2 || pair[1].isEmpty() || !seen.add(name)) {
-                throw new IllegalArgumentException(
-                        "each field comes once and needs a value, as in events=put,prefix=in/,suffix=.jpg");
-            }
+            require(
+                    pair.length >= 2 && !pair[1].isEmpty() && seen.add(name),
+                    "each field comes once and needs a value, as in events=put,prefix=in/,suffix=.jpg");
             filter = switch (name) {
                 case "events" -> filter.withEvents(Words.list(pair[1]).toArray(String[]::new));
                 case "prefix" -> filter.withPrefix(pair[1]);

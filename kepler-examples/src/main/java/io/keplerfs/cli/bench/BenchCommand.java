@@ -6,7 +6,6 @@ import io.keplerfs.cli.commands.Subcommand;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
-import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.cli.content.WorkDirectory;
 import java.io.IOException;
@@ -24,7 +23,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -122,16 +120,13 @@ public final class BenchCommand extends Subcommand implements Callable<Integer> 
     @Option(names = "--keep", description = "Keep the data and the logs of new nodes.")
     private boolean keep;
 
-    @Mixin
-    private final OutputOptions outputOptions = new OutputOptions();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         checkOptions();
         List<Workload> workloads = (workloadLines.isEmpty() ? DEFAULT_WORKLOADS : workloadLines)
                 .stream().map(Workload::parse).toList();
         List<BenchTarget> targets = targets();
-        Output output = outputOptions.on(environment());
+        Output output = output();
         boolean succeeded = true;
         try (StopSignal stop = new StopSignal(output);
                 WorkDirectory work = WorkDirectory.inside(parent, "kepler-bench-", keep)) {
@@ -150,9 +145,7 @@ public final class BenchCommand extends Subcommand implements Callable<Integer> 
     }
 
     private void checkOptions() throws IOException {
-        if (runs < 1 || timeout.isZero()) {
-            throw new IllegalArgumentException("--runs and --timeout must be more than 0");
-        }
+        require(runs >= 1 && !timeout.isZero(), "--runs and --timeout must be more than 0");
         Set<String> names = new HashSet<>();
         for (Path file : Stream.concat(htmlFile.stream(), jsonFile.stream()).toList()) {
             if (!names.add(file.toFile().getCanonicalPath())) {

@@ -4,7 +4,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
-import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.profile.Profile;
 import io.keplerfs.profile.Profiles;
 import io.keplerfs.settings.Setting;
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -47,9 +45,6 @@ public abstract class ClusterCommand extends Subcommand {
             description = "Take address and key from this profile, see 'kepler profile'. Default: KEPLER_PROFILE, "
                     + "else the profile 'default' unless --url or a variable gives an address or a key.")
     private Optional<String> profileName = Optional.empty();
-
-    @Mixin
-    private final OutputOptions outputOptions = new OutputOptions();
 
     /** What an action does with the cluster. */
     protected interface Call {
@@ -98,17 +93,6 @@ public abstract class ClusterCommand extends Subcommand {
         return HostText.urls(chooseProfile().map(Profile::urls).orElseGet(() -> urls(url, environment())))
                         .size()
                 == 1;
-    }
-
-    /** Refuses a wrong use of the command. */
-    public static void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException(otherwise);
-        }
-    }
-
-    public Output output() {
-        return outputOptions.on(environment());
     }
 
     /** Returns the option if it is given, else the variable, else the address of the node with the same environment. */

@@ -1,5 +1,6 @@
 package io.keplerfs.cli.commands;
 
+import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
@@ -13,14 +14,20 @@ import picocli.CommandLine.Spec;
         name = "completion",
         description = "Prints a completion script for bash and zsh.",
         footer = {"", "Example:", "  source <(kepler completion)"})
-public final class CompletionCommand extends Subcommand implements Callable<Integer> {
+public final class CompletionCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
+
+    private final CommandEnvironment environment;
+
+    public CompletionCommand(CommandEnvironment environment) {
+        this.environment = environment;
+    }
 
     @Override
     public Integer call() {
         CommandLine root = spec.root().commandLine();
-        environment().out().println(AutoComplete.bash(root.getCommandName(), root));
+        environment.out().println(AutoComplete.bash(root.getCommandName(), root));
         return ExitCode.OK.code();
     }
 }

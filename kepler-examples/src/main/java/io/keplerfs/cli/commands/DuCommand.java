@@ -51,10 +51,8 @@ public final class DuCommand extends ClientCommand {
 
     @Override
     public void check() {
-        if (depth < 0 || (summarize && depth > 0)) {
-            throw new IllegalArgumentException(
-                    depth < 0 ? "--depth must be 0 or more" : "give --summarize or --depth, not both");
-        }
+        require(depth >= 0, "--depth must be 0 or more");
+        require(!summarize || depth == 0, "give --summarize or --depth, not both");
     }
 
     @Override

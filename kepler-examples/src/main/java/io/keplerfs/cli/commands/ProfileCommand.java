@@ -1,12 +1,9 @@
 package io.keplerfs.cli.commands;
 
-import static io.keplerfs.cli.commands.ClusterCommand.require;
-
 import com.google.gson.JsonObject;
 import io.keplerfs.Credentials;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.Output;
-import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.profile.Profile;
 import io.keplerfs.profile.Profiles;
@@ -36,13 +33,11 @@ import picocli.CommandLine.Parameters;
             "  kepler --profile prod ls"
         })
 public final class ProfileCommand extends Subcommand {
-    @Mixin
-    private final OutputOptions outputOptions = new OutputOptions();
 
     @Command(name = "list", aliases = "ls", description = "Shows all profiles, or one.")
     void list(@Mixin Name given) throws IOException {
         Optional<String> name = given.checked();
-        Output output = outputOptions.on(environment());
+        Output output = output();
         output.note("Profiles in " + profiles().file());
         (name.isPresent() ? List.of(profiles().get(name.get())) : profiles().list())
                 .forEach(profile -> print(profile, output));
@@ -53,7 +48,7 @@ public final class ProfileCommand extends Subcommand {
         String name = given.checked().orElse(Profiles.DEFAULT);
         Profile profile = change.applyTo(name, environment(), profiles().find(name));
         profiles().set(profile);
-        Output output = outputOptions.on(environment());
+        Output output = output();
         output.note("Saved in " + profiles().file());
         print(profile, output);
     }
@@ -62,7 +57,7 @@ public final class ProfileCommand extends Subcommand {
     void remove(@Mixin Name given) throws IOException {
         require(given.checked().isPresent(), "'remove' needs the name of a profile");
         profiles().remove(given.checked().orElseThrow());
-        outputOptions.on(environment()).note("Removed from " + profiles().file());
+        output().note("Removed from " + profiles().file());
     }
 
     private Profiles profiles() {

@@ -254,10 +254,10 @@ public final class PutCommand extends ClientCommand {
         FilePath target = target();
         List<String> sources = arguments.subList(0, arguments.size() - 1);
         boolean isPrefix = target.isFolder();
-        if (!isPrefix && sources.size() > 1) {
-            throw new IllegalArgumentException(sources.size() + " files cannot all be stored as " + target
-                    + ". To store them below it, end it with '/'");
-        }
+        require(
+                isPrefix || sources.size() <= 1,
+                sources.size() + " files cannot all be stored as " + target
+                        + ". To store them below it, end it with '/'");
         Map<String, Upload> byKey = new LinkedHashMap<>();
         for (String source : sources) {
             FilePath.refuseAsLocalFile(source);

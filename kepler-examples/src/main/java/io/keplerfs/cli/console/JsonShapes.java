@@ -174,7 +174,7 @@ public final class JsonShapes {
     private static JsonObject repair(JobProgress job) {
         JsonObject object = new JsonObject();
         object.addProperty("name", job.job().word());
-        object.addProperty("state", job.state().name().toLowerCase(Locale.ROOT));
+        object.addProperty("state", word(job.state()));
         object.addProperty("done", job.done());
         object.addProperty("total", job.total());
         object.addProperty("doneBytes", job.doneBytes());
@@ -204,7 +204,7 @@ public final class JsonShapes {
         object.addProperty("label", member.label());
         object.addProperty("zone", member.zone());
         object.addProperty("weight", member.weight());
-        object.addProperty("state", member.state().name().toLowerCase(Locale.ROOT));
+        object.addProperty("state", word(member.state()));
         object.addProperty("leftToHandOver", member.leftToHandOver());
         return object;
     }
@@ -238,7 +238,7 @@ public final class JsonShapes {
         object.addProperty("zone", member.zone());
         object.addProperty("weight", member.weight());
         object.add("address", address(member.address()));
-        object.addProperty("state", member.state().name().toLowerCase(Locale.ROOT));
+        object.addProperty("state", word(member.state()));
         object.addProperty("incarnation", member.incarnation());
         object.addProperty("owner", member.owner());
         object.addProperty("ringShare", member.ringShare());

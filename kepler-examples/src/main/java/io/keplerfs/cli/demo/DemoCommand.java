@@ -7,7 +7,6 @@ import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
-import io.keplerfs.cli.console.OutputOptions;
 import io.keplerfs.cli.console.Table;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.cli.content.ContentSource;
@@ -23,7 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -72,12 +70,9 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
             description = "Directory for the data of the nodes, which is kept. Default: a temporary directory.")
     private Optional<Path> directory = Optional.empty();
 
-    @Mixin
-    private final OutputOptions outputOptions = new OutputOptions();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Output output = outputOptions.on(environment());
+        Output output = output();
         Extent extent = small ? Extent.SMALL : Extent.FULL;
         long seed = System.nanoTime();
         List<ContentSource> files = paths.isEmpty() ? Corpus.ofThisJdk(extent) : Corpus.of(paths);

@@ -91,7 +91,7 @@ public final class Ring {
     }
 
     /**
-     * Returns the distinct nodes that must hold a copy, in the order of the walk: {@link #replication} nodes, or all members if
+     * Returns the distinct nodes that must hold a copy, in the order of the walk: {@code replication} nodes, or all members if
      * there are fewer. Unmodifiable.
      *
      * @throws IndexOutOfBoundsException if there is no such partition
@@ -139,11 +139,6 @@ public final class Ring {
     /** Returns the members, sorted by id. Unmodifiable. */
     public List<RingMember> members() {
         return members;
-    }
-
-    /** Returns the wanted number of copies. */
-    public int replication() {
-        return replication;
     }
 
     /**

@@ -9,7 +9,6 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -29,13 +28,10 @@ record ChunkedVersion(RegisterKey file, History.Item item, boolean isLoser) {
         RegisterValue version =
                 isLoser ? ConflictRecord.fromBytes(value.payload()).loser() : value;
         RegisterKey file = isLoser ? ConflictRecord.fileOf(key.key()) : key;
-        List<ChunkedVersion> chunked = new ArrayList<>();
-        for (History.Item item : History.of(version).items()) {
-            if (item.manifest().hasChunks()) {
-                chunked.add(new ChunkedVersion(file, item, isLoser));
-            }
-        }
-        return chunked;
+        return History.of(version).items().stream()
+                .filter(item -> item.manifest().hasChunks())
+                .map(item -> new ChunkedVersion(file, item, isLoser))
+                .toList();
     }
 
     /** Those that the first value names and the second does not. They were removed, or may have moved into a page. */

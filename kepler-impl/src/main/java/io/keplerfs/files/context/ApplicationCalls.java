@@ -61,10 +61,6 @@ public final class ApplicationCalls {
     private volatile Supplier<Optional<String>> refusal = Optional::empty;
 
     /** @param label name of the node, for messages */
-    public ApplicationCalls(String label) {
-        this(label, CallWatcher.NONE, new NodeFailure(), CallBudget.ofHeap(256L << 20));
-    }
-
     public ApplicationCalls(String label, CallWatcher watcher, NodeFailure latch, CallBudget budget) {
         this.node = "node " + label;
         this.watcher = watcher;

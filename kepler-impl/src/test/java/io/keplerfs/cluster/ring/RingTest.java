@@ -35,7 +35,7 @@ class RingTest {
     void withFewerMembersThanCopiesEveryMemberOwnsEverything() {
         Ring ring = Ring.of(members(2, 1), 3, 8);
 
-        assertThat(ring.replication()).isEqualTo(3);
+        assertThat(ring.toString()).contains("3 copies");
         for (int partition = 0; partition < ring.partitions(); partition++) {
             assertThat(ring.owners(partition)).containsExactlyInAnyOrderElementsOf(ids(ring.members()));
         }

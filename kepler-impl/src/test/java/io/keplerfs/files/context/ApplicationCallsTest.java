@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class ApplicationCallsTest {
-    private final ApplicationCalls calls = new ApplicationCalls("a");
+    private final ApplicationCalls calls = TestCalls.of("a");
 
     @Test
     void aWriteThatLosesItsThreadsMayStillAppearOnceItsCommitHasBegun() {

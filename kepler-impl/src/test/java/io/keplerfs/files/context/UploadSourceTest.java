@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class UploadSourceTest {
     private static final VersionId VERSION = new VersionId(new UUID(0, 7));
 
-    private final ApplicationCalls calls = new ApplicationCalls("a");
+    private final ApplicationCalls calls = TestCalls.of("a");
 
     private UploadSource onCaller(InputStream in) {
         return new UploadSource("photos/a", in, ProgressListener.NONE, calls, null);

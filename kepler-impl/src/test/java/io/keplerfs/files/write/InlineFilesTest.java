@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
-import io.keplerfs.files.context.ApplicationCalls;
+import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
@@ -52,7 +52,7 @@ class InlineFilesTest {
     private int readAhead() {
         ByteArrayInputStream content = new ByteArrayInputStream(new byte[5 * SMALL]);
         UploadSource source =
-                new UploadSource("photos/a", content, ProgressListener.NONE, new ApplicationCalls("a"), Runnable::run);
+                new UploadSource("photos/a", content, ProgressListener.NONE, TestCalls.of("a"), Runnable::run);
         inline.read("photos", source, PutOptions.defaults(), whole -> begin());
         return 5 * SMALL - content.available();
     }

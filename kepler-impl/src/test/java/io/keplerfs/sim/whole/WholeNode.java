@@ -13,10 +13,10 @@ import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.cluster.view.ViewPolicy;
-import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
@@ -215,7 +215,7 @@ final class WholeNode {
                         listeners,
                         workers,
                         limits,
-                        new ApplicationCalls(name()),
+                        TestCalls.of(name()),
                         SignedLink.Signer.NONE,
                         Runnable::run),
                 new NodeParts.Policy(
