@@ -6,6 +6,8 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +113,7 @@ final class LeaseRequest {
 
     private void pause(Duration left) throws UnavailableException {
         Duration regular = options.ttl().dividedBy(MARGIN_DIVISOR);
-        Duration pause = shorter(shorter(regular, LONGEST_PAUSE), left);
+        Duration pause = Collections.min(List.of(regular, LONGEST_PAUSE, left));
         try {
             environment.pause(pause.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : pause);
         } catch (InterruptedException interrupted) {
@@ -121,9 +123,5 @@ final class LeaseRequest {
                             + ". If it was acquired, it ends after its ttl",
                     interrupted);
         }
-    }
-
-    private static Duration shorter(Duration a, Duration b) {
-        return a.compareTo(b) < 0 ? a : b;
     }
 }

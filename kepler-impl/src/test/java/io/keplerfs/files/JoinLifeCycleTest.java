@@ -122,9 +122,15 @@ class JoinLifeCycleTest {
         return SalvagedVersionReader.of(
                         register,
                         cluster.look(1, tables -> tables.register(register)).value())
-                .open(id -> cluster.look(1, tables -> tables.chunk(id))
-                        .map(row -> cluster.await(
-                                cluster.node(1).store().readChunk(id, 0, ByteBuffer.allocate(row.sizeBytes()), true))))
+                .versions(
+                        id -> cluster.look(1, tables -> tables.chunk(id))
+                                .map(row -> cluster.await(cluster.node(1)
+                                        .store()
+                                        .readChunk(id, 0, ByteBuffer.allocate(row.sizeBytes()), true))),
+                        lost -> {})
+                .iterator()
+                .next()
+                .open()
                 .readAllBytes();
     }
 

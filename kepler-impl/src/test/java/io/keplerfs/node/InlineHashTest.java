@@ -45,7 +45,10 @@ class InlineHashTest {
                 assertThat(bucket.list("")).hasSize(1);
             }
             assertThatThrownBy(() -> SalvagedVersionReader.of(row.key(), row.value())
-                            .open(chunk -> Optional.empty())
+                            .versions(chunk -> Optional.empty(), lost -> {})
+                            .iterator()
+                            .next()
+                            .open()
                             .read())
                     .isInstanceOf(CorruptFileException.class);
             embedded.put("order", CONTENT);

@@ -49,12 +49,7 @@ public record History(List<Item> items) {
 
     /** Finds a version that is in no page. */
     public Optional<StoredVersion> find(VersionId name) {
-        for (Item item : items) {
-            if (item instanceof StoredVersion version && version.isNamed(name)) {
-                return Optional.of(version);
-            }
-        }
-        return Optional.empty();
+        return versions().filter(version -> version.isNamed(name)).findFirst();
     }
 
     /** Whether the bucket has had versioning on. Then a put must not replace the whole history. */

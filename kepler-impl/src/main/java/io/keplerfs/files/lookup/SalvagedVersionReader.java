@@ -18,7 +18,6 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -102,11 +101,6 @@ public record SalvagedVersionReader(RegisterKey key, RegisterValue value, Histor
     /** Whether it was written in a bucket that keeps versions. */
     public boolean keepsVersions() {
         return history.provesVersioning();
-    }
-
-    /** The content of the newest version. See {@link SalvagedVersion#open}. */
-    public InputStream open(Function<ChunkId, Optional<ByteBuffer>> chunks) {
-        return salvaged(history.newest().orElseThrow(), chunks).open();
     }
 
     /** Finds a version or a marker. Empty also if its page is lost. */

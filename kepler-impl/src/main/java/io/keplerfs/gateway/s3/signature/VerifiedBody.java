@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Make it before {@code 100 Continue}, because it refuses malformed claims. Then pass the body to {@link #stream} or {@link #bytes}.
  * A failed check throws an {@link S3Exception} before the content ends, so a put of the stream stores nothing. After the end, as in
- * {@code PutOptions.withNotesAtEnd}, ask for {@link #md5}, {@link #checksum} and {@link #size}.
+ * {@code PutOptions.withNotesAtEnd}, ask for {@link #md5} and {@link #checksum}.
  */
 public final class VerifiedBody {
     private final BodyClaims claims;
@@ -124,11 +124,6 @@ public final class VerifiedBody {
     public Optional<Checksum> checksum() {
         checkVerified();
         return algorithm.map(this::checksumOf);
-    }
-
-    long size() {
-        checkVerified();
-        return size;
     }
 
     private void checkVerified() {

@@ -47,7 +47,6 @@ class VerifiedBodyTest {
                     .isEqualTo(bytes("hello"));
             assertThat(body.md5()).isEqualTo("5d41402abc4b2a76b9719d911017c592");
             assertThat(body.checksum()).contains(OF_HELLO);
-            assertThat(body.size()).isEqualTo(5);
         }
     }
 
