@@ -93,9 +93,9 @@ public final class GetCommand extends ClientCommand {
         require(named.isEmpty() || !target.isEmpty(), "'' names no file or directory. The current directory is '.'");
         folder.check(recursive);
         if (recursive) {
-            if (version.isPresent() || target.equals(STANDARD_OUTPUT)) {
-                throw new IllegalArgumentException("--version and '-' are for one file, and do not go with -r");
-            }
+            require(
+                    version.isEmpty() && !target.equals(STANDARD_OUTPUT),
+                    "--version and '-' are for one file, and do not go with -r");
             folder.checkGlobsIn(source);
             folder.checkGlobsIn(directory());
             return;

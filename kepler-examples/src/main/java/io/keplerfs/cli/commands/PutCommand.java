@@ -140,10 +140,9 @@ public final class PutCommand extends ClientCommand {
             return;
         }
         List<Upload> uploads = uploads();
-        if (uploads.size() > 1 && (ifMatch.isPresent() || version.isPresent())) {
-            throw new IllegalArgumentException(
-                    "--if-match and --retry-of need one file, but " + uploads.size() + " are given");
-        }
+        require(
+                uploads.size() <= 1 || (ifMatch.isEmpty() && version.isEmpty()),
+                "--if-match and --retry-of need one file, but " + uploads.size() + " are given");
         for (Upload upload : uploads) {
             if (!upload.source().equals(STANDARD_INPUT)) {
                 requireFile(PathText.argument(upload.source()));

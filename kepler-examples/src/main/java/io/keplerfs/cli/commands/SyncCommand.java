@@ -79,10 +79,9 @@ public final class SyncCommand extends ClientCommand {
                 FilePath.hasScheme(from) || FilePath.hasScheme(to),
                 "'" + from + "' and '" + to
                         + "' are both local. Write the folder of the cluster as kepler://BUCKET/PREFIX/");
-        if (delete && !folder.hasIncludes() && (from.equals("/") || to.equals("/"))) {
-            throw new IllegalArgumentException(
-                    "'/' is what an unset variable leaves of \"$DIR/\". To sync the whole machine with --delete, write '/.'");
-        }
+        require(
+                !delete || folder.hasIncludes() || !(from.equals("/") || to.equals("/")),
+                "'/' is what an unset variable leaves of \"$DIR/\". To sync the whole machine with --delete, write '/.'");
         folder.check(true);
         maxDelete.check();
         if (FilePath.hasScheme(from)) {
