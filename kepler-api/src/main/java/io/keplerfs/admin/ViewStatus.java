@@ -49,7 +49,9 @@ public record ViewStatus(
                 .filter(id -> id.toString().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new NotFoundException("'" + name + "' matches " + found.size() + " members of view "
-                        + epoch + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
+                        + epoch
+                        + (found.isEmpty() ? ". A node that owns no data is in no view, and can simply be stopped" : "")
+                        + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
     }
 
     /** The role of a member in the view. */

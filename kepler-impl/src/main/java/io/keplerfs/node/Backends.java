@@ -58,7 +58,12 @@ final class Backends {
         this.random = random;
         this.closeStack = closeStack;
         this.seedProvider = options.seedProvider().or(() -> registeredSeedProvider(options));
-        if (seedProvider.isPresent() && options.membership().isPresent()) {
+        if (!options.ownsData()
+                && options.seeds().isEmpty()
+                && seedProvider.isEmpty()
+                && options.membership().isEmpty()) {
+            throw new IllegalArgumentException("a node without data never bootstraps a cluster. Set SEEDS (seeds)");
+        } else if (seedProvider.isPresent() && options.membership().isPresent()) {
             throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
         }
     }

@@ -92,6 +92,12 @@ class WrappedNodeTest {
     }
 
     @Test
+    void aNodeWithoutDataNeedsAWayToFindItsCluster() {
+        assertThatThrownBy(() -> KeplerNode.start(options("a").ownsData(false).build()))
+                .hasMessageContaining("SEEDS");
+    }
+
+    @Test
     void theStartNamesWhatATransportCannotHonour() {
         Transport plain = Mockito.mock(Transport.class);
         KeplerOptions.Builder secured =

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hands out a fixed number of permits. Callers that find none free are served in turn and block no thread. Thread-safe. */
+@SuppressWarnings("CollectionUndefinedEquality") // a waiting future is found by its identity
 public final class AsyncSemaphore {
     private final String overload;
 

@@ -3,6 +3,7 @@ package io.keplerfs.files.write;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.Consistency;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
@@ -69,7 +70,7 @@ public record FileCommitter(
     }
 
     private CompletableFuture<BucketRecord> bucketForFast(String bucket, Duration timeout) {
-        return buckets.requireLocal(bucket, timeout)
+        return buckets.require(bucket, Consistency.LOCAL, timeout)
                 .thenCompose(record -> record.keepsVersions()
                         ? failedFuture(
                                 new InvalidRequestException("bucket '" + bucket + "' keeps versions, and a fast write"

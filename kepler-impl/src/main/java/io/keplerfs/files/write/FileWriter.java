@@ -42,7 +42,7 @@ public record FileWriter(
         PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         long begunNanos = loop.nanoTime();
         CommitGate gate = (version, manifest) -> committer
-                .requireBucketFromBefore(begunNanos, bucket, options)
+                .requireBucketFromBefore(begunNanos, bucket, asked)
                 .thenCompose(same -> CommitGate.of(source).pass(version, manifest));
         Function<Optional<byte[]>, CompletableFuture<FileInfo>> store = whole -> whole.isEmpty()
                 ? chunkedPut.run(
@@ -52,7 +52,7 @@ public record FileWriter(
                         (register, upload) -> chunkedPut.store(register, upload, source),
                         gate,
                         patience)
-                : ChunkedPut.withLastNotes(options)
+                : ChunkedPut.withLastNotes(asked)
                         .thenCompose(noted -> putWhole(bucket, key, whole.get(), begunNanos, source, noted, patience));
         return source.readInTurn(loop, options, () -> inline.read(bucket, source, options, store));
     }
@@ -86,7 +86,7 @@ public record FileWriter(
             Patience patience) {
         PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return committer
-                .findRegister(bucket, key, options.durability(), options.timeout())
+                .findRegister(bucket, key, asked.durability(), options.timeout())
                 .thenCompose(register -> room.require(register, content.unchecked().length, options)
                         .thenCompose(enough -> inline.inTurn(
                                 loop,
@@ -131,7 +131,7 @@ public record FileWriter(
             String bucket, String key, DeleteOptions asked, VersionId version, Patience patience) {
         DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return committer
-                .findRegister(bucket, key, options.durability(), options.timeout())
+                .findRegister(bucket, key, asked.durability(), options.timeout())
                 .thenCompose(register -> quotas.noted(register, delete(register, options, version, patience)));
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
@@ -75,6 +76,18 @@ class NonOwnerStoriesTest {
 
         assertThat(Stream.of("small", "large", "deleted").map(key -> world.read(owner(1), key)))
                 .containsExactly("new", LARGE, ClustersApart.MISSING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2 * WholeNode.CHUNK})
+    void itRefusesAFastWriteOfVersionsAsAnOwnerDoes(int bytes) {
+        world.await(owner(0).cluster()
+                .changeBucketAsync(WholeSimulation.BUCKET, settings -> settings.withVersioning(Versioning.ON)));
+        Bucket files = ClustersApart.files(startNonOwner());
+        PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+
+        assertThatThrownBy(() -> world.await(files.putAsync("file", new byte[bytes], fast)))
+                .hasCauseInstanceOf(InvalidRequestException.class);
     }
 
     @Test

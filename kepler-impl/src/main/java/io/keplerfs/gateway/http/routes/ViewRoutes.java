@@ -92,28 +92,11 @@ final class ViewRoutes {
         try {
             List<NodeId> nodes = new ArrayList<>();
             for (String name : names) {
-                nodes.add(find(status, name));
+                nodes.add(status.find(RequestText.printable(name)));
             }
             return CompletableFuture.completedFuture(nodes);
         } catch (NotFoundException unknown) {
             return CompletableFuture.failedFuture(unknown);
         }
-    }
-
-    private static NodeId find(ViewStatus status, String name) throws NotFoundException {
-        List<NodeId> found = status.members().stream()
-                .filter(member ->
-                        member.label().equals(name) || member.id().toString().equals(name))
-                .map(ViewStatus.Member::id)
-                .toList();
-        if (found.size() == 1) {
-            return found.get(0);
-        }
-        return status.departed().stream()
-                .filter(id -> id.toString().equals(name))
-                .findFirst()
-                .orElseThrow(() -> new NotFoundException("'" + RequestText.printable(name)
-                        + "' is the label or id of " + found.size() + " members of view " + status.epoch()
-                        + ". GET /v1/cluster/view lists all members"));
     }
 }
