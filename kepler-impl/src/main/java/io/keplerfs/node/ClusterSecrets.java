@@ -5,6 +5,7 @@ import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +14,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,7 +98,11 @@ final class ClusterSecrets implements ClusterKeys {
     @Override
     public List<Key> list() {
         synchronized (lock) {
-            return known.keySet().stream().map(this::key).collect(Collectors.toList());
+            List<Key> keys = new ArrayList<>();
+            for (String fingerprint : known.keySet()) {
+                keys.add(key(fingerprint));
+            }
+            return keys;
         }
     }
 
