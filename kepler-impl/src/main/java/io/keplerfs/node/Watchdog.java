@@ -80,7 +80,7 @@ final class Watchdog implements AutoCloseable {
     public void close() {
         closed = true;
         LockSupport.unpark(thread);
-        Uninterruptibles.joinUninterruptibly(thread, NodeResources.WORKERS_TIMEOUT);
+        Uninterruptibles.joinUninterruptibly(thread, NodeResources.WORKERS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         if (failure.cause() != null) {
             calls.cutOff();
         }

@@ -58,6 +58,7 @@ final class JavaCalls {
 
     /** These return a handle or a value in memory, or only pass on to listed calls. */
     static final Set<String> WITHOUT_STORE = Set.of(
+            "KeplerCluster.admin",
             "KeplerCluster.bucket",
             "KeplerCluster.onEvent",
             "KeplerCluster.close",
