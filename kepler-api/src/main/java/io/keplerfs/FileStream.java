@@ -36,7 +36,6 @@ public final class FileStream extends FilterInputStream {
         LocalFile.replace(target, this);
     }
 
-    /** Copies in pieces of the size that suits the content. */
     /**
      * As {@link #saveTo}, but never replaces anything.
      *
@@ -46,6 +45,7 @@ public final class FileStream extends FilterInputStream {
         return LocalFile.create(target, this);
     }
 
+    /** Copies in pieces of the size that suits the content. */
     @Override
     public long transferTo(OutputStream target) throws IOException {
         return in.transferTo(target);
