@@ -128,6 +128,30 @@ public interface Bucket {
      */
     CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options);
 
+    /** Writes a file through a stream, with {@link PutOptions#defaults()}. */
+    default FileInfo write(String key, ContentWriter writer) throws IOException {
+        return write(key, PutOptions.defaults(), writer);
+    }
+
+    /**
+     * Writes a file through a stream, for libraries that produce zip, PDF or spreadsheet files. The file appears when the function
+     * returns. If the function throws, the old file stays and the caller gets that exception. If a write to the stream fails, so does
+     * this call, even if the function has swallowed the exception. Outcomes are those of {@link #put(String, byte[], PutOptions)}.
+     *
+     * <p>The call buffers up to 8 MiB, and sends a larger file {@linkplain PartUpload in parts}. These need a quorum, even with {@link
+     * Durability#FAST}. If the options have no content type, it {@linkplain PutOptions#withContentTypeOf comes from} the key.
+     */
+    default FileInfo write(String key, PutOptions options, ContentWriter writer) throws IOException {
+        PendingFile file = new PendingFile(this, key, options);
+        try {
+            writer.writeTo(file);
+        } catch (Throwable failure) {
+            file.discard(failure);
+            throw failure;
+        }
+        return file.commit();
+    }
+
     /**
      * Copies a file within this bucket. Unless the file is small enough to lie in its manifest, no byte moves, and the copy takes no
      * room. This is a {@link #join} of one whole piece, which

@@ -93,7 +93,7 @@ final class PartSender {
         try {
             sendMissing(upload);
             requireUnchanged();
-            return complete(upload);
+            return complete(upload, List.copyOf(stored.values()), layout.sizeBytes(), options);
         } catch (IOException | RuntimeException failure) {
             for (Transfer transfer : running) {
                 transfer.content().close();
@@ -141,7 +141,7 @@ final class PartSender {
     private void finishFirst(PartUpload upload) throws IOException {
         int part = running.getFirst().part();
         try {
-            note(new Retries().call(() -> {
+            note(new Retries(options.timeout()).call(() -> {
                 // An attempt that has failed has left the queue.
                 if (running.isEmpty() || running.getFirst().part() != part) {
                     running.addFirst(start(upload, part));
@@ -207,18 +207,18 @@ final class PartSender {
         }
     }
 
-    private FileInfo complete(PartUpload upload) throws IOException {
+    static FileInfo complete(PartUpload upload, List<PartChoice> parts, long sizeBytes, PutOptions options)
+            throws IOException {
         PutOptions first = options.notesAtEnd()
                 .map(notes -> options.withNotes(notes.get()))
                 .orElse(options)
                 // A node gives a completion up when its client does. It pins every chunk first, which takes far less
                 // than a second per GiB.
-                .withTimeout(options.timeout().plusSeconds(layout.sizeBytes() >> 30));
-        Retries retries = new Retries();
+                .withTimeout(options.timeout().plusSeconds(sizeBytes >> 30));
+        Retries retries = new Retries(options.timeout());
         try {
-            return retries.call(() -> upload.complete(
-                    List.copyOf(stored.values()),
-                    retries.inDoubt == null ? first : first.retryOf(retries.inDoubt.version())));
+            return retries.call(() ->
+                    upload.complete(parts, retries.inDoubt == null ? first : first.retryOf(retries.inDoubt.version())));
         } catch (KeplerException failure) {
             throw retries.inDoubt == null || failure instanceof PreconditionFailedException ? failure : retries.inDoubt;
         }
@@ -239,9 +239,14 @@ final class PartSender {
     }
 
     /** Repeats one step until the timeout has passed since its first failure. */
-    private final class Retries {
+    static final class Retries {
+        private final Duration timeout;
         private OptionalLong firstNanos = OptionalLong.empty();
         private @Nullable IndeterminateException inDoubt;
+
+        Retries(Duration timeout) {
+            this.timeout = timeout;
+        }
 
         <T> T call(Retry.Call<T> step) throws IOException {
             Retry.Rule rule = (failure, attempt) -> pauseAfter(failure);
@@ -252,7 +257,7 @@ final class PartSender {
             long now = System.nanoTime();
             firstNanos = OptionalLong.of(firstNanos.orElse(now));
             inDoubt = failure instanceof IndeterminateException maybe ? maybe : inDoubt;
-            boolean hasTime = Duration.ofNanos(now - firstNanos.getAsLong()).compareTo(options.timeout()) <= 0;
+            boolean hasTime = Duration.ofNanos(now - firstNanos.getAsLong()).compareTo(timeout) <= 0;
             return mayPass(failure) && hasTime ? Optional.of(PAUSE) : Optional.empty();
         }
     }

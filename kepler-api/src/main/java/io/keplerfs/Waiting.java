@@ -103,7 +103,7 @@ public final class Waiting {
     }
 
     /** Returns a new exception of the same type with the stack of the caller. The original is its cause. */
-    private static KeplerException outcome(Throwable cause) {
+    static KeplerException outcome(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
         if (cause instanceof NotFoundException) {
             return new NotFoundException(message, cause);

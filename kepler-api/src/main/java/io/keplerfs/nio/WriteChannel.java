@@ -1,8 +1,7 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.Bucket;
 import io.keplerfs.KeplerException;
-import io.keplerfs.PartUpload;
+import io.keplerfs.PendingFile;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,19 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a file from its start to its end, and stores it at {@link #close}. Thread-safe.
  *
- * <p>A small file is one put. A larger one is a {@link PartUpload}, and the caller's thread sends each part when it is full. So an
- * open channel holds no thread and no connection, and its caller may pause.
- *
  * <p>A call that fails discards the file, because its caller is about to close the channel with half of the content.
  */
 final class WriteChannel implements SeekableByteChannel {
     private final BucketPath path;
-    private final Bucket bucket;
     private final PutOptions options;
-    private final PartBuffer part = new PartBuffer();
-    private @Nullable PartUpload upload;
-    private int sentParts;
-    private long sizeBytes;
+    private final PendingFile file;
     private boolean open = true;
 
     /** Why the file was discarded, until {@link #close} has reported it. */
@@ -35,7 +27,7 @@ final class WriteChannel implements SeekableByteChannel {
 
     WriteChannel(BucketPath path, PutOptions options) {
         this.path = path;
-        this.bucket = path.bucket();
+        this.file = new PendingFile(path.bucket(), path.key(), options);
         this.options = options;
     }
 
@@ -43,24 +35,8 @@ final class WriteChannel implements SeekableByteChannel {
     public synchronized int write(ByteBuffer source) throws IOException {
         requireOpen();
         int count = source.remaining();
-        discardOnFailure(() -> {
-            while (source.hasRemaining()) {
-                if (part.isFull()) {
-                    sendPart();
-                }
-                sizeBytes += part.fillFrom(source);
-            }
-        });
+        discardOnFailure(() -> file.write(source));
         return count;
-    }
-
-    private PartUpload sendPart() throws IOException {
-        if (upload == null) {
-            upload = bucket.beginParts(path.key(), options);
-        }
-        upload.put(++sentParts, part.content(), PutOptions.defaults());
-        part.beginAt(sizeBytes);
-        return upload;
     }
 
     /** Returns when the file is durable. Throws if it was discarded, so that no caller takes it for stored. */
@@ -71,20 +47,11 @@ final class WriteChannel implements SeekableByteChannel {
             if (reason != null) {
                 throw new IOException(path + " was not stored, because of " + reason, reason);
             } else if (open) {
-                discardOnFailure(this::store);
+                discardOnFailure(file::commit);
             }
         } finally {
             open = false;
             discarded = null;
-            part.close();
-        }
-    }
-
-    private void store() throws IOException {
-        if (upload == null) {
-            bucket.put(path.key(), part.content().readAllBytes(), options);
-        } else {
-            sendPart().complete(PutOptions.defaults());
         }
     }
 
@@ -111,14 +78,7 @@ final class WriteChannel implements SeekableByteChannel {
         if (open) {
             open = false;
             discarded = reason;
-            if (upload != null) {
-                upload.abortAsync(); // If this fails, the upload expires.
-            }
-            try {
-                part.close();
-            } catch (IOException failure) {
-                reason.addSuppressed(failure);
-            }
+            file.discard(reason);
         }
         return reason;
     }
@@ -141,13 +101,14 @@ final class WriteChannel implements SeekableByteChannel {
 
     @Override
     public synchronized SeekableByteChannel truncate(long size) throws IOException {
-        return stayAtEnd(Math.min(size, sizeBytes));
+        return stayAtEnd(Math.min(size, file.sizeBytes()));
     }
 
     private SeekableByteChannel stayAtEnd(long position) throws IOException {
         if (position != size()) {
-            throw discard(new UnsupportedOperationException(
-                    path + " is written in order, so its writer cannot go from byte " + sizeBytes + " to " + position));
+            throw discard(
+                    new UnsupportedOperationException(path + " is written in order, so its writer cannot go from byte "
+                            + file.sizeBytes() + " to " + position));
         }
         return this;
     }
@@ -155,7 +116,7 @@ final class WriteChannel implements SeekableByteChannel {
     @Override
     public synchronized long size() throws IOException {
         requireOpen();
-        return sizeBytes;
+        return file.sizeBytes();
     }
 
     @Override

@@ -1,5 +1,5 @@
 /**
- * Runs blocking calls side by side, and repeats those that fail. Callers supply the threads and the pauses.
+ * Runs blocking calls side by side, and repeats those that fail. It also buffers the parts of streamed files. Callers supply the threads and the pauses.
  *
  * <p>This package is no API, and may change in any release. The module exports it only to the implementation.
  */

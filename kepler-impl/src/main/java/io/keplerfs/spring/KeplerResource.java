@@ -112,10 +112,10 @@ public final class KeplerResource extends AbstractResource implements WritableRe
 
     /**
      * Opens a stream whose {@code close()} replaces the file in one step, and throws what {@link Bucket#put} throws. The content type
-     * follows from the ending of the key. More than a mebibyte waits in a temporary file.
+     * follows from the ending of the key. More than 8 MiB are sent in parts.
      *
-     * <p>The stream cannot know that its writer has failed, and stores what it has got. To copy from a source that may fail, pass
-     * that to {@link Bucket#put(String, InputStream)}.
+     * <p>The stream cannot know that its writer has failed, and stores what it has got. If the writer may fail, use
+     * {@link Bucket#write}.
      */
     @Override
     public OutputStream getOutputStream() {

@@ -164,6 +164,7 @@ final class JavaCalls {
 
     private static List<PublicCall> files() {
         return List.of(
+                call("Bucket.write", node -> node.cluster.bucket("box").write("file", out -> out.write(1))),
                 call("Bucket.put", node -> node.box.put("file", SMALL)),
                 call("Bucket.put, fast", node -> node.box.put("fast", SMALL, PUT.withDurability(Durability.FAST))),
                 call("Bucket.put, one more version", node -> node.history.put("key", SMALL)),

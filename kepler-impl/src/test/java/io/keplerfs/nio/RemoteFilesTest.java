@@ -8,6 +8,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -13,6 +13,7 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.work.PartBuffer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
