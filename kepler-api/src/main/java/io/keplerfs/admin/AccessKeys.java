@@ -144,4 +144,24 @@ public interface AccessKeys {
 
     /** Async twin of {@link #signLink}. */
     CompletableFuture<URI> signLinkAsync(String bucket, String key, Optional<VersionId> version, Duration lifetime);
+
+    /**
+     * Returns an address to which anybody can PUT one file without a key, also from a web page of any origin. The link reads nothing.
+     * It can be used again until it ends, and each upload replaces the file. Its holder chooses the content and its type, so check
+     * both before you trust them. Otherwise it is like a {@linkplain #signLink link for reading}, and its maker needs the right to write.
+     *
+     * @param maxBytes the size of the largest file that the link takes, 0 or above
+     * @param lifetime 1 second to 7 days. An upload must begin within it
+     * @throws io.keplerfs.InvalidRequestException if an argument is invalid, or if the embedded node runs no gateway
+     */
+    default URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
+        return Waiting.forResult(
+                Waiting.withoutCallbackExecutor(this).signUploadAsync(bucket, key, maxBytes, lifetime));
+    }
+
+    /** Async twin of {@link #signUpload}. */
+    default CompletableFuture<URI> signUploadAsync(String bucket, String key, long maxBytes, Duration lifetime) {
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException(getClass().getName() + " signs no uploads"));
+    }
 }

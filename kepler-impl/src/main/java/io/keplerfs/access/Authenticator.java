@@ -42,6 +42,10 @@ public final class Authenticator {
 
     private record Derived(Credentials root, HashFunction linkKey) {}
 
+    private interface Signing {
+        String signature(HashFunction hmac, String secretOfMaker);
+    }
+
     private record Admin(Credentials key, Path file) {}
 
     /** @param open whether anybody may use files and buckets */
@@ -127,8 +131,17 @@ public final class Authenticator {
 
     /** Returns the maker of a link with the rights that it has now. Empty if the link is forged or has ended. */
     public Optional<Caller> maker(SignedLink link, String signature) {
+        return maker(link, link::signature, signature);
+    }
+
+    /** As {@link #maker(SignedLink, String)}. */
+    public Optional<Caller> maker(UploadLink link, String signature) {
+        return maker(link.file(), link::signature, signature);
+    }
+
+    private Optional<Caller> maker(SignedLink link, Signing signing, String signature) {
         boolean valid = wallClock.instant().getEpochSecond() < link.expires()
-                && signatures(link).anyMatch(right -> isEqual(signature, right));
+                && signatures(link.by(), signing).anyMatch(right -> isEqual(signature, right));
         return valid ? caller(link.by()) : Optional.empty();
     }
 
@@ -139,26 +152,45 @@ public final class Authenticator {
      */
     public String sign(Caller maker, String bucket, String key, Optional<VersionId> version, Duration lifetime)
             throws KeplerException {
+        SignedLink link = new SignedLink(maker.id(), bucket, key, version, endAfter(lifetime));
+        return link.path(signature(maker, link::signature));
+    }
+
+    /** As {@link #sign}, for uploads. */
+    public String signUpload(Caller maker, String bucket, String key, long maxBytes, Duration lifetime)
+            throws KeplerException {
+        if (maxBytes < 0) {
+            throw new InvalidRequestException(
+                    "the largest size of the upload is " + maxBytes + " bytes. It must be 0 or above");
+        }
+        UploadLink link = new UploadLink(maker.id(), bucket, key, endAfter(lifetime), maxBytes);
+        return link.path(signature(maker, link::signature));
+    }
+
+    /** In seconds since 1970, rounded up. */
+    private long endAfter(Duration lifetime) throws InvalidRequestException {
         if (lifetime.toSeconds() < 1 || lifetime.compareTo(SignedLink.MAX_LIFETIME) > 0) {
             throw new InvalidRequestException("the link would last " + lifetime.toSeconds() + " s. Allowed are 1 to "
                     + SignedLink.MAX_LIFETIME.toSeconds() + " s (7 days)");
         }
-        long roundedUp = wallClock.instant().plus(lifetime).getEpochSecond() + 1;
-        SignedLink link = new SignedLink(maker.id(), bucket, key, version, roundedUp);
-        return link.path(signatures(link)
+        return wallClock.instant().plus(lifetime).getEpochSecond() + 1;
+    }
+
+    private String signature(Caller maker, Signing signing) throws UnavailableException {
+        return signatures(maker.id(), signing)
                 .findFirst()
-                .orElseThrow(() ->
-                        new UnavailableException("this node has not joined a cluster yet. Its health tells why")));
+                .orElseThrow(
+                        () -> new UnavailableException("this node has not joined a cluster yet. Its health tells why"));
     }
 
     /** Without a secret, all files are open. A link then only has to keep out web pages, which do not know the cluster id. */
-    private Stream<String> signatures(SignedLink link) {
+    private Stream<String> signatures(String by, Signing signing) {
         List<Derived> now = derived;
         Stream<HashFunction> linkKeys = now.isEmpty()
                 ? clusterId.get().stream().map(id -> linkKey(id.toString()))
                 : now.stream().map(Derived::linkKey);
-        String secretOfMaker = keys.find(link.by()).map(StoredKey::secret).orElse("");
-        return linkKeys.map(linkKey -> link.signature(linkKey, secretOfMaker));
+        String secretOfMaker = keys.find(by).map(StoredKey::secret).orElse("");
+        return linkKeys.map(linkKey -> signing.signature(linkKey, secretOfMaker));
     }
 
     private Optional<Caller> caller(String id) {

@@ -24,14 +24,19 @@ public record SignedLink(String by, String bucket, String key, Optional<VersionI
     static final Duration MAX_LIFETIME = Duration.ofDays(7);
 
     /** Signs the links of an embedded node. */
-    @FunctionalInterface
     public interface Signer {
         /** For a node without a gateway. */
-        Signer NONE = (bucket, key, version, lifetime) -> {
+        Signer NONE = path -> {
             throw new InvalidRequestException("this node runs no HTTP gateway, so a link would lead nowhere");
         };
 
-        URI sign(String bucket, String key, Optional<VersionId> version, Duration lifetime) throws KeplerException;
+        /** Puts the address of the gateway before the path. */
+        URI link(LinkPath path) throws KeplerException;
+
+        /** Makes path and query of one link. */
+        interface LinkPath {
+            String signedBy(Authenticator authenticator) throws KeplerException;
+        }
     }
 
     /** @param secretOfMaker keeps the link invalid if a later key gets the same id */

@@ -76,7 +76,6 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
                 response -> null);
     }
 
-    /** The link begins with the address that this client has used, which a node behind a proxy does not know. */
     @Override
     public CompletableFuture<URI> signLinkAsync(
             String bucket, String key, Optional<VersionId> version, Duration lifetime) {
@@ -84,9 +83,23 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
         body.addProperty("bucket", bucket);
         body.addProperty("key", key);
         version.ifPresent(id -> body.addProperty("version", id.toString()));
+        return link("v1/links", body, lifetime);
+    }
+
+    @Override
+    public CompletableFuture<URI> signUploadAsync(String bucket, String key, long maxBytes, Duration lifetime) {
+        JsonObject body = new JsonObject();
+        body.addProperty("bucket", bucket);
+        body.addProperty("key", key);
+        body.addProperty("maxBytes", maxBytes);
+        return link("v1/upload-links", body, lifetime);
+    }
+
+    /** The link begins with the address that this client has used, which a node behind a proxy does not know. */
+    private CompletableFuture<URI> link(String route, JsonObject body, Duration lifetime) {
         body.addProperty("expiresInSeconds", lifetime.toSeconds());
         return client.fetch(
-                () -> requests.link(body),
+                () -> requests.link(route, body),
                 response -> ResponseJson.parsed(
                         response,
                         json -> URI.create(

@@ -119,11 +119,9 @@ final class RequestFactory {
         return writeOnce("create an access key", call("POST", ApiUrls.accessKeys(), key));
     }
 
-    GatewayRequest link(JsonObject file) {
+    GatewayRequest link(String route, JsonObject file) {
         return GatewayRequest.read(
-                "sign a link",
-                request(ApiUrls.path("v1/links")).post(body(file)).build(),
-                PutOptions.DEFAULT_TIMEOUT);
+                "sign a link", request(ApiUrls.path(route)).post(body(file)).build(), PutOptions.DEFAULT_TIMEOUT);
     }
 
     static RequestBody body(JsonObject json) {

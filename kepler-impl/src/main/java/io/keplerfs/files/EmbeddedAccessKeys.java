@@ -9,6 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.access.Caller;
 import io.keplerfs.access.KeyTable;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.StoredKey;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -186,13 +188,23 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
     @Override
     public CompletableFuture<URI> signLinkAsync(
             String bucket, String key, Optional<VersionId> version, Duration lifetime) {
+        return link(bucket, key, space -> signer -> signer.sign(Caller.ROOT, space, key, version, lifetime));
+    }
+
+    @Override
+    public CompletableFuture<URI> signUploadAsync(String bucket, String key, long maxBytes, Duration lifetime) {
+        return link(bucket, key, space -> signer -> signer.signUpload(Caller.ROOT, space, key, maxBytes, lifetime));
+    }
+
+    private CompletableFuture<URI> link(
+            String bucket, String key, Function<String, SignedLink.Signer.LinkPath> inSpace) {
         return calls.read(() -> {
             NameRules.checkFile(bucket, key);
             return views.awaitOwnership(TIMEOUT)
                     .thenCompose(joined -> services.buckets.spaceOrName(bucket))
                     .thenApply(space -> {
                         try {
-                            return links.sign(space, key, version, lifetime);
+                            return links.link(inSpace.apply(space));
                         } catch (KeplerException refused) {
                             throw new CompletionException(refused);
                         }

@@ -5,7 +5,6 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.access.AdminKey;
 import io.keplerfs.access.Authenticator;
-import io.keplerfs.access.Caller;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.backend.disk.directory.PrivateFiles;
@@ -18,7 +17,6 @@ import io.keplerfs.spi.Membership;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
-import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -134,10 +132,8 @@ final class NodeAccess implements SignedLink.Signer {
     }
 
     @Override
-    public URI sign(String bucket, String key, Optional<VersionId> version, Duration lifetime) throws KeplerException {
+    public URI link(SignedLink.Signer.LinkPath path) throws KeplerException {
         Optional<URI> address = gateway;
-        return address.isEmpty()
-                ? NONE.sign(bucket, key, version, lifetime)
-                : URI.create(address.get() + authenticator.sign(Caller.ROOT, bucket, key, version, lifetime));
+        return address.isEmpty() ? NONE.link(path) : URI.create(address.get() + path.signedBy(authenticator));
     }
 }

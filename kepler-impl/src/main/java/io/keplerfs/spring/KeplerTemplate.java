@@ -5,6 +5,10 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import java.net.URI;
+import java.time.Duration;
 import java.util.Objects;
 import org.springframework.core.io.Resource;
 import org.springframework.http.RequestEntity;
@@ -31,6 +35,14 @@ public class KeplerTemplate {
     /** Returns a file as a resource without checking that it exists. Does no I/O. */
     public KeplerResource resource(String bucket, String key) {
         return new KeplerResource(bucket(bucket), key);
+    }
+
+    /**
+     * Returns an address to which a browser can PUT one file, past this application. It needs a gateway: {@code kepler.http-port}, or
+     * the client mode. See {@link AccessKeys#signUpload}.
+     */
+    public URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
+        return ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
     }
 
     /**

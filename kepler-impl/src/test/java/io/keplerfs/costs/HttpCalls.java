@@ -96,6 +96,11 @@ final class HttpCalls {
         return List.of(
                 route("GET /v1/session", ""),
                 route("POST /v1/links", node -> "/v1/links", "{\"bucket\":\"box\",\"key\":\"file\"}", 201),
+                route(
+                        "POST /v1/upload-links",
+                        node -> "/v1/upload-links",
+                        "{\"bucket\":\"box\",\"key\":\"file\",\"maxBytes\":1}",
+                        201),
                 route("GET /v1/access-keys", "?limit=10"),
                 route("POST /v1/access-keys", node -> "/v1/access-keys", "{\"name\":\"some\"}", 201),
                 route("GET /v1/access-keys/{id}", newKey, "", 200),

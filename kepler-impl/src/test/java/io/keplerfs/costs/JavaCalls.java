@@ -365,6 +365,9 @@ final class JavaCalls {
                     return () -> node.admin.accessKeys().remove(id);
                 }),
                 call(
+                        "AccessKeys.signUpload",
+                        node -> node.admin.accessKeys().signUpload("box", "file", 1, Duration.ofHours(1))),
+                call(
                         "AccessKeys.signLink",
                         node -> node.admin
                                 .accessKeys()

@@ -75,6 +75,7 @@ class SystemBucketTest {
                 status(key, "GET", "/v1/versions/kepler-system", ""),
                 status(key, "GET", "/v1/buckets/kepler-system/settings", ""),
                 status(key, "POST", "/v1/links", FILE),
+                status(key, "POST", "/v1/upload-links", FILE.replace("}", ",\"maxBytes\":1}")),
                 status(key, "POST", "/v1/copies", "{\"from\":" + FILE + ",\"to\":" + OWN + "}"),
                 status(key, "POST", "/v1/copies", "{\"from\":" + OWN + ",\"to\":" + FILE + "}"),
                 overS3.get("kepler-system/file").send().status(),

@@ -13,6 +13,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -78,6 +81,29 @@ class AccessCommandTest {
                 .isEqualTo(2);
         assertThat(root.run("access", "remove", id).exitCode()).isZero();
         assertThat(app.run("ls").exitCode()).isEqualTo(8);
+    }
+
+    @Test
+    void anUploadLinkTakesAFileOfUpToItsSize() throws Exception {
+        URI link = URI.create(
+                root.run("link", "logs-1/new", "--upload", "1kB").out().strip());
+
+        assertThat(statusOfPut(link, 1001)).isEqualTo(413);
+        assertThat(statusOfPut(link, 1000)).isEqualTo(200);
+        assertThat(root.run("link", "logs-1/new", "--upload", "much").exitCode())
+                .isEqualTo(2);
+        assertThat(root.run("link", "logs-1/a", "--upload", "1kB", "--this-version")
+                        .exitCode())
+                .isEqualTo(2);
+    }
+
+    private static int statusOfPut(URI link, int bytes) throws Exception {
+        HttpRequest put = HttpRequest.newBuilder(link)
+                .PUT(HttpRequest.BodyPublishers.ofByteArray(new byte[bytes]))
+                .build();
+        return HttpClient.newHttpClient()
+                .send(put, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
     }
 
     @Test

@@ -39,9 +39,16 @@ record Dispatcher(GatewayContext gateway) {
     }
 
     private void preflight(Exchange exchange) throws RefusedRequestException {
-        gateway.browsers.check(exchange.headers());
+        // The put itself is checked by its signature, and the page must be able to read why a link is refused.
+        boolean forLink = exchange.isForUploadLink();
+        if (!forLink) {
+            gateway.browsers.check(exchange.headers());
+        }
         exchange.admitted = true;
-        afterSmallBody(exchange, () -> exchange.answer(BrowserGuard.preflight(exchange.endpoint())));
+        afterSmallBody(
+                exchange,
+                () -> exchange.answer(BrowserGuard.preflight(
+                        forLink ? "PUT" : exchange.endpoint().allowed())));
     }
 
     private static Route route(Exchange exchange) throws RefusedRequestException {
@@ -92,7 +99,7 @@ record Dispatcher(GatewayContext gateway) {
                 || HttpUtil.is100ContinueExpected(request)
                 || HttpUtil.getContentLength(request, 0L)
                         > gateway.server.limits().smallBytes()) {
-            exchange.refuse(problem);
+            exchange.refuseReadably(problem);
         } else {
             afterSmallBody(exchange, () -> exchange.refuse(problem));
         }

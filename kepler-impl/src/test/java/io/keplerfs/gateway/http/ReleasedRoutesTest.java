@@ -12,6 +12,7 @@ import io.keplerfs.gateway.http.GatewayFixture.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,7 +93,9 @@ class ReleasedRoutesTest {
                 "{\"bucket\":\"box\",\"key\":\"file\",\"version\":\"" + version + "\"}");
         String path = made.json().get("path").getAsString();
         assertThat(cluster.call("GET", path).text()).isEqualTo("private");
-        return HttpUrl.get(cluster.url(0) + path).queryParameterNames();
+        HttpUrl upload = HttpUrl.get(
+                cluster.keys().signUpload("box", "file", 1, Duration.ofHours(1)).toString());
+        return Sets.union(HttpUrl.get(cluster.url(0) + path).queryParameterNames(), upload.queryParameterNames());
     }
 
     /** Searches the class files of the gateway. They hold each constant that they use, wherever it is declared. */

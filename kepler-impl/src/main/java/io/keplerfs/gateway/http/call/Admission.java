@@ -6,6 +6,7 @@ import io.keplerfs.access.AdminKey;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.notes.ReservedNotes;
@@ -32,6 +33,8 @@ import java.util.concurrent.CompletionException;
  */
 public final class Admission {
     private static final String SIGNATURE = "signature";
+    private static final Problem INVALID_LINK =
+            Problem.forbidden("this link is incomplete, has expired, was revoked or was changed. Ask for a new one");
 
     private final Authenticator authenticator;
     private final BrowserGuard browsers;
@@ -55,8 +58,9 @@ public final class Admission {
             boolean isLink = needed == Permission.READ_OR_LINK
                     && (target.query().text("by").isPresent()
                             || target.query().text(SIGNATURE).isPresent());
-            CompletableFuture<Optional<Problem>> refusal =
-                    isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
+            CompletableFuture<Optional<Problem>> refusal = exchange.isForUploadLink()
+                    ? checkUploadLink(exchange, target)
+                    : isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
             return target.bucket().equals(ReservedNotes.SYSTEM_BUCKET)
                     ? refusal.thenCompose(other ->
                             other.isPresent() ? CompletableFuture.completedFuture(other) : checkSystem(exchange))
@@ -97,13 +101,8 @@ public final class Admission {
     private CompletableFuture<Optional<Problem>> checkLink(Exchange exchange, RequestTarget target)
             throws RefusedRequestException {
         QueryParameters query = target.query();
-        long since = query.value("since", 0L, text -> RequestText.number(text, 1, Long.MAX_VALUE));
-        SignedLink link = new SignedLink(
-                query.text("by").orElse(""),
-                since > 0 ? BucketNames.space(target.bucket(), since) : target.bucket(),
-                target.key(),
-                query.value("version", Optional.empty(), text -> Optional.of(VersionId.parse(text))),
-                query.value("expires", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
+        SignedLink link =
+                shownLink(target, query.value("version", Optional.empty(), text -> Optional.of(VersionId.parse(text))));
         // Only the name of a download needs no signature. Other parameters are ignored, as mail programs add some.
         exchange.target = new RequestTarget(target.bucket(), target.key(), query.only(DownloadName.PARAMETER));
         return decide(link.by(), () -> {
@@ -112,11 +111,37 @@ public final class Admission {
                     .filter(caller -> caller.rights().allows(Right.READ, target.bucket()));
             exchange.caller = maker.orElse(Caller.STRANGER);
             exchange.link = maker.isPresent() ? link : null;
-            return maker.isPresent()
-                    ? Optional.empty()
-                    : Optional.of(Problem.forbidden(
-                            "this link is incomplete, has expired, was revoked or was changed. Ask for a new one"));
+            return maker.isPresent() ? Optional.empty() : Optional.of(INVALID_LINK);
         });
+    }
+
+    private CompletableFuture<Optional<Problem>> checkUploadLink(Exchange exchange, RequestTarget target)
+            throws RefusedRequestException {
+        QueryParameters query = target.query();
+        UploadLink link = new UploadLink(
+                shownLink(target, Optional.empty()),
+                query.value(UploadLink.MAX_BYTES, 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
+        exchange.target = new RequestTarget(target.bucket(), target.key(), RequestTarget.NONE.query());
+        return decide(link.file().by(), () -> {
+            Optional<Caller> maker = authenticator
+                    .maker(link, query.text(SIGNATURE).orElse(""))
+                    .filter(caller -> caller.rights().allows(Right.WRITE, target.bucket()));
+            exchange.caller = maker.orElse(Caller.STRANGER);
+            exchange.uploadLink = maker.isPresent() ? link : null;
+            return maker.isPresent() ? Optional.empty() : Optional.of(INVALID_LINK);
+        });
+    }
+
+    private static SignedLink shownLink(RequestTarget target, Optional<VersionId> version)
+            throws RefusedRequestException {
+        QueryParameters query = target.query();
+        long since = query.value("since", 0L, text -> RequestText.number(text, 1, Long.MAX_VALUE));
+        return new SignedLink(
+                query.text("by").orElse(""),
+                since > 0 ? BucketNames.space(target.bucket(), since) : target.bucket(),
+                target.key(),
+                version,
+                query.value("expires", 0L, text -> RequestText.number(text, 0, Long.MAX_VALUE)));
     }
 
     /** @param id id of the key on which the check depends */

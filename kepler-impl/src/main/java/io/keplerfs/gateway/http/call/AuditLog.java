@@ -39,7 +39,7 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
     private boolean isWanted(Exchange exchange) {
         return switch (exchange.permission().orElse(Permission.PUBLIC)) {
             case OPERATE, BUCKETS -> true;
-            case WRITE ->
+            case WRITE, WRITE_OR_LINK ->
                 exchange.target.query().text("overrideHold").isPresent()
                         || access.settings().auditWrites();
             case COPY -> access.settings().auditWrites();

@@ -120,10 +120,10 @@ public final class BrowserGuard {
     }
 
     /** Answers a preflight that has passed the {@link #check}. The star covers all headers but Authorization. */
-    public static Reply preflight(Endpoint endpoint) {
+    public static Reply preflight(String methods) {
         Reply reply = Reply.empty(HttpResponseStatus.NO_CONTENT);
         reply.headers()
-                .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, endpoint.allowed())
+                .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, methods)
                 .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "Authorization, *")
                 .set(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_SECONDS);
         return reply;
@@ -139,8 +139,9 @@ public final class BrowserGuard {
             response.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
         }
         String origin = exchange.headers().get(HttpHeaderNames.ORIGIN);
-        if (origin != null && (exchange.link != null || isListed(origin))) {
-            response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, exchange.link == null ? origin : "*")
+        boolean anyPage = origin != null && (exchange.link != null || exchange.isForUploadLink());
+        if (origin != null && (anyPage || isListed(origin))) {
+            response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, anyPage ? "*" : origin)
                     .set(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, "*");
         }
     }

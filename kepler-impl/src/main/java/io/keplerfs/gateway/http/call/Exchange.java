@@ -2,18 +2,22 @@ package io.keplerfs.gateway.http.call;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.Notes;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.web.HttpConnection;
 import io.keplerfs.gateway.web.JoinBudget;
 import io.keplerfs.gateway.web.WebExchange;
+import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.gateway.web.message.RequestValidator;
 import io.keplerfs.json.FileJson;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -24,12 +28,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** One request to the HTTP API: what it asks for, and who asks. Thread-safe. */
 public final class Exchange extends WebExchange {
     /** Leaves a short timeout room for the steps before the commit. The remote client waits for two seconds more. */
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(3);
+
+    private static final Pattern UPLOAD_LINK = Pattern.compile("[?&]" + UploadLink.MAX_BYTES + "=");
 
     private final GatewayContext gateway;
     private final Endpoint endpoint;
@@ -43,6 +50,9 @@ public final class Exchange extends WebExchange {
 
     /** The valid link that the request shows in place of a key. */
     public volatile @Nullable SignedLink link;
+
+    /** The valid link for uploads that the request shows in place of a key. */
+    public volatile @Nullable UploadLink uploadLink;
 
     /** The access key that the call has made or changed, for the audit log. */
     public volatile @Nullable AccessKey changedKey;
@@ -73,6 +83,26 @@ public final class Exchange extends WebExchange {
     /** Whether the request has a route, and that route asks for this permission. */
     boolean needs(Permission permission) {
         return permission().orElse(null) == permission;
+    }
+
+    /** Whether this is a put to a link for uploads, or its preflight. The link may be invalid. */
+    public boolean isForUploadLink() {
+        String method = BrowserGuard.isPreflight(request())
+                ? headers().get(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD)
+                : request().method().name();
+        return endpoint.route(method)
+                        .filter(route -> route.permission() == Permission.WRITE_OR_LINK)
+                        .isPresent()
+                && UPLOAD_LINK.matcher(request().uri()).find();
+    }
+
+    /** A browser shows its page no answer that comes while it is still sending. */
+    public void refuseReadably(Problem problem) {
+        if (isForUploadLink()) {
+            answerAfterBody(replyTo(problem));
+        } else {
+            refuse(problem);
+        }
     }
 
     /** Empty if the request has no route. */
@@ -106,7 +136,8 @@ public final class Exchange extends WebExchange {
     }
 
     public Reply describe(HttpResponseStatus status, FileInfo file) {
-        return json(status, filesOf(file.bucket()).file(), file);
+        FileJson shown = uploadLink == null ? filesOf(file.bucket()) : new FileJson(notes -> Notes.NONE);
+        return json(status, shown.file(), file);
     }
 
     /** Writes the files of a bucket with the notes that the caller may see. */
@@ -136,12 +167,12 @@ public final class Exchange extends WebExchange {
             return "";
         }
         // Those who got a link must not use up the share of its maker.
-        return link == null ? caller.id() : "links of " + caller.id();
+        return link == null && uploadLink == null ? caller.id() : "links of " + caller.id();
     }
 
     @Override
     protected void answerFailure(Throwable failure) {
-        refuse(gateway.exceptions.problem(toString(), failure));
+        refuseReadably(gateway.exceptions.problem(toString(), failure));
     }
 
     @Override

@@ -15,7 +15,7 @@ public enum Permission {
     /** A valid key with any rights or none, unless the gateway is open. */
     ANY_KEY,
 
-    /** As {@link #ANY_KEY}. The bucket is in the body, so the handler checks the right to read. */
+    /** As {@link #ANY_KEY}. The bucket is in the body, so the handler checks the right to read or to write. */
     SIGN_LINK,
 
     /** As {@link #ANY_KEY}. The buckets are in the body, so the handler checks the rights to read and to write. */
@@ -23,6 +23,9 @@ public enum Permission {
 
     /** The right to read, or a signed link to the file. */
     READ_OR_LINK(Right.READ),
+
+    /** The right to write, or a signed link for uploads to the file. */
+    WRITE_OR_LINK(Right.WRITE),
 
     READ(Right.READ),
     WRITE(Right.WRITE),

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Serves {@code /v1/access-keys}, {@code /v1/links} and {@code /v1/session}. Thread-safe, and never blocks. */
+/** Serves {@code /v1/access-keys}, {@code /v1/links}, {@code /v1/upload-links} and {@code /v1/session}. Thread-safe, and never blocks. */
 final class AccessRoutes {
     private static final Duration DEFAULT_LINK_LIFETIME = Duration.ofHours(1);
 
@@ -116,9 +116,7 @@ final class AccessRoutes {
         String bucket = AccessJson.required(body, "bucket");
         String key = AccessJson.required(body, "key");
         admission.require(exchange, Right.READ, bucket, key);
-        Duration lifetime = AccessJson.text(body, "expiresInSeconds")
-                .map(text -> Duration.ofSeconds(RequestText.number(text, 0, Long.MAX_VALUE)))
-                .orElse(DEFAULT_LINK_LIFETIME);
+        Duration lifetime = lifetime(body);
         Optional<VersionId> version = AccessJson.text(body, "version").map(VersionId::parse);
         admission.unlessSystem(
                 exchange,
@@ -128,6 +126,31 @@ final class AccessRoutes {
                         space -> answerLink(
                                 exchange,
                                 access.authenticator().sign(exchange.caller, space, key, version, lifetime))));
+    }
+
+    void uploadLink(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        AccessJson.allowOnly(body, "bucket", "key", "maxBytes", "expiresInSeconds");
+        String bucket = AccessJson.required(body, "bucket");
+        String key = AccessJson.required(body, "key");
+        admission.require(exchange, Right.WRITE, bucket, key);
+        Duration lifetime = lifetime(body);
+        admission.unlessSystem(exchange, List.of(bucket), allowed -> {
+            long maxBytes = RequestText.parse(
+                    "maxBytes",
+                    AccessJson.required(body, "maxBytes"),
+                    text -> RequestText.number(text, 0, Long.MAX_VALUE));
+            exchange.then(
+                    access.authenticator().spaceOf(bucket),
+                    space -> answerLink(
+                            exchange,
+                            access.authenticator().signUpload(exchange.caller, space, key, maxBytes, lifetime)));
+        });
+    }
+
+    private static Duration lifetime(JsonObject body) {
+        return AccessJson.text(body, "expiresInSeconds")
+                .map(text -> Duration.ofSeconds(RequestText.number(text, 0, Long.MAX_VALUE)))
+                .orElse(DEFAULT_LINK_LIFETIME);
     }
 
     private void answerLink(Exchange exchange, String path) {

@@ -3,6 +3,7 @@ package io.keplerfs.gateway.http.routes;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.access.UploadLink;
 import io.keplerfs.gateway.http.call.EntityTag;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
@@ -26,6 +27,15 @@ final class FileUpload {
     }
 
     BodyReceiver begin(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        UploadLink link = exchange.uploadLink;
+        if (link == null) {
+            return put(exchange, target);
+        }
+        LinkUpload.checkHeaders(exchange, link);
+        return new LinkUpload(exchange, link, gateway.options.access().authenticator(), put(exchange, target));
+    }
+
+    private BodyReceiver put(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         PutOptions options =
                 OptionsParser.put(exchange.headers(), target.query().without(NotesAfterContent.PARAMETER));
         Bucket bucket = exchange.cluster().bucket(target.bucket());

@@ -10,6 +10,7 @@ import static io.keplerfs.gateway.http.call.Permission.READ;
 import static io.keplerfs.gateway.http.call.Permission.READ_OR_LINK;
 import static io.keplerfs.gateway.http.call.Permission.SIGN_LINK;
 import static io.keplerfs.gateway.http.call.Permission.WRITE;
+import static io.keplerfs.gateway.http.call.Permission.WRITE_OR_LINK;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
@@ -77,7 +78,7 @@ public final class Routes {
                 new Route("DELETE", "/v1/buckets/{bucket}/quota", OPERATE, noBody(usage::removeQuota)),
                 new Route("GET", "/v1/files/{bucket}", READ, noBody(files::list)),
                 new Route("GET", "/v1/files/{bucket}/{key}", READ_OR_LINK, noBody(downloads::serve)),
-                new Route("PUT", "/v1/files/{bucket}/{key}", WRITE, new FileUpload(gateway)::begin),
+                new Route("PUT", "/v1/files/{bucket}/{key}", WRITE_OR_LINK, new FileUpload(gateway)::begin),
                 new Route("DELETE", "/v1/files/{bucket}/{key}", WRITE, noBody(files::delete)),
                 new Route("GET", "/v1/versions/{bucket}", READ, noBody(versions::list)),
                 new Route("GET", "/v1/notes/{bucket}/{key}", READ, noBody(versions::notes)),
@@ -97,6 +98,7 @@ public final class Routes {
                 new Route("GET", "/v1/cluster/events", ANY_KEY, noBody(events::serve)),
                 new Route("GET", "/v1/session", OPTIONAL_KEY, noBody(access::session)),
                 new Route("POST", "/v1/links", SIGN_LINK, json(access::link)),
+                new Route("POST", "/v1/upload-links", SIGN_LINK, json(access::uploadLink)),
                 new Route("GET", "/v1/access-keys", OPERATE, noBody(access::list)),
                 new Route("POST", "/v1/access-keys", OPERATE, json(access::create)),
                 new Route("GET", "/v1/access-keys/{id}", OPERATE, noBody(access::get)),
