@@ -8,7 +8,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
@@ -74,10 +73,36 @@ final class EncryptedSpool implements Closeable {
         } catch (GeneralSecurityException impossible) {
             throw new IllegalStateException("counter mode has no padding that could be wrong", impossible);
         }
-        return new CipherInputStream(Channels.newInputStream(file.position(0)), cipher(Cipher.DECRYPT_MODE)) {
-            @Override
-            public void close() {}
-        };
+        return new CipherInputStream(new StoredBytes(), cipher(Cipher.DECRYPT_MODE));
+    }
+
+    /** Has a position of its own, because a put that has timed out may still read while its retry does. */
+    private final class StoredBytes extends InputStream {
+        private final ByteBuffer step = ByteBuffer.allocate(STEP_BYTES).flip();
+        private long position;
+
+        @Override
+        public int read() throws IOException {
+            return hasMore() ? Byte.toUnsignedInt(step.get()) : -1;
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            if (!hasMore()) {
+                return -1;
+            }
+            int count = Math.min(length, step.remaining());
+            step.get(into, offset, count);
+            return count;
+        }
+
+        private boolean hasMore() throws IOException {
+            if (!step.hasRemaining()) {
+                file.read(step.clear(), position);
+                position += step.flip().remaining();
+            }
+            return step.hasRemaining();
+        }
     }
 
     @Override

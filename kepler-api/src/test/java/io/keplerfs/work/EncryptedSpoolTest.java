@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,19 @@ class EncryptedSpoolTest {
             }
             assertThat(Files.size(file)).isEqualTo(content.length);
             assertThat(Files.readString(file, ISO_8859_1).contains("planted")).isFalse();
+        }
+    }
+
+    @Test
+    void anAbandonedAttemptThatStillReadsTakesNothingFromTheNext() throws IOException {
+        byte[] content = "some content ".repeat(1001).getBytes(ISO_8859_1);
+        try (EncryptedSpool spool = new EncryptedSpool()) {
+            spool.append(ByteBuffer.wrap(content), content.length);
+            InputStream abandoned = spool.content();
+            InputStream next = spool.content();
+
+            assertThat(abandoned.readNBytes(100)).hasSize(100);
+            assertThat(Arrays.mismatch(next.readAllBytes(), content)).isEqualTo(-1);
         }
     }
 }
