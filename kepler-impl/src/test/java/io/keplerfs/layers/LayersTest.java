@@ -83,8 +83,8 @@ class LayersTest {
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
             entry(
                     "gateway.web.message",
-                    "BodyParts BodyPipe BodyReceiver ByteRange CollectedBody DiscardedBody GatewayLimits HttpDate"
-                            + " Problem RangeRequest RefusedRequestException Reply RequestText RequestValidator Sender TrustedProxies"),
+                    "BodyPipe BodyReceiver CollectedBody DiscardedBody GatewayLimits"
+                            + " Problem RefusedRequestException Reply RequestText RequestValidator Sender TrustedProxies"),
             entry("node.host", "OptionalLibrary"));
 
     private static final int MOST_TOP_PACKAGES = 12;

@@ -2,8 +2,8 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.gateway.web.message.BodyParts;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.BodyParts;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpContent;

@@ -2,15 +2,15 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.gateway.web.message.BodyParts;
 import io.keplerfs.gateway.web.message.BodyPipe;
 import io.keplerfs.gateway.web.message.BodyReceiver;
-import io.keplerfs.gateway.web.message.ByteRange;
 import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.Sender;
+import io.keplerfs.text.BodyParts;
+import io.keplerfs.text.ByteRange;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;

@@ -2,7 +2,7 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.cluster.monitor.TrafficMeter;
 import io.keplerfs.gateway.web.message.GatewayLimits;
-import io.keplerfs.gateway.web.message.HttpDate;
+import io.keplerfs.text.HttpDate;
 import io.keplerfs.values.Measure;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;

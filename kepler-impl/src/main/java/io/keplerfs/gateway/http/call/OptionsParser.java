@@ -10,6 +10,7 @@ import io.keplerfs.access.AccessJson;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.RequestText;
+import io.keplerfs.text.EntityTag;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;

@@ -15,24 +15,24 @@ import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.wire.JsonTime;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.gateway.http.call.DownloadName;
-import io.keplerfs.gateway.http.call.EntityTag;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
 import io.keplerfs.gateway.http.call.MetadataHeaders;
 import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.OptionsParser;
 import io.keplerfs.gateway.http.call.QueryParameters;
-import io.keplerfs.gateway.http.call.ReadConditions;
 import io.keplerfs.gateway.http.call.RequestTarget;
-import io.keplerfs.gateway.web.message.BodyParts;
-import io.keplerfs.gateway.web.message.ByteRange;
-import io.keplerfs.gateway.web.message.HttpDate;
 import io.keplerfs.gateway.web.message.Problem;
-import io.keplerfs.gateway.web.message.RangeRequest;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.text.BodyParts;
+import io.keplerfs.text.ByteRange;
+import io.keplerfs.text.EntityTag;
+import io.keplerfs.text.HttpDate;
+import io.keplerfs.text.RangeRequest;
+import io.keplerfs.text.ReadConditions;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -125,7 +125,7 @@ final class FileDownload {
     /** @param content may be empty for a HEAD */
     private void respond(Exchange exchange, FileInfo file, Optional<FileSnapshot> content)
             throws RefusedRequestException {
-        ReadConditions conditions = new ReadConditions(exchange.headers(), file);
+        ReadConditions conditions = new ReadConditions(exchange.headers()::getAll, file.etag(), file.modifiedAt());
         switch (conditions.verdict()) {
             case FAILED ->
                 throw new RefusedRequestException(

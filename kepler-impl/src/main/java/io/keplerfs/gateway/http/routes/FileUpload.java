@@ -4,7 +4,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.UploadLink;
-import io.keplerfs.gateway.http.call.EntityTag;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
 import io.keplerfs.gateway.http.call.OptionsParser;
@@ -15,6 +14,7 @@ import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.CollectedBody;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.EntityTag;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 

@@ -10,7 +10,7 @@ import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.encryption.DataKey;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.encryption.Keystream;
-import io.keplerfs.gateway.web.message.ByteRange;
+import io.keplerfs.text.ByteRange;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;

@@ -13,8 +13,8 @@ import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
-import io.keplerfs.gateway.web.message.HttpDate;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.HttpDate;
 import java.util.List;
 
 /** Serves one GetObjectAttributes. */

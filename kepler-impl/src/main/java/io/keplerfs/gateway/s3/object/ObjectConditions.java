@@ -7,7 +7,7 @@ import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
-import io.keplerfs.gateway.web.message.HttpDate;
+import io.keplerfs.text.HttpDate;
 import java.util.Optional;
 
 /**

@@ -8,7 +8,7 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.encryption.PartTag;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
-import io.keplerfs.gateway.web.message.ByteRange;
+import io.keplerfs.text.ByteRange;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

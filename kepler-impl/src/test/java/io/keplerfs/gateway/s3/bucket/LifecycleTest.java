@@ -7,7 +7,7 @@ import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Cluster;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.Tags;
-import io.keplerfs.gateway.web.message.HttpDate;
+import io.keplerfs.text.HttpDate;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,6 +2,8 @@ package io.keplerfs.gateway.web.message;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.text.ByteRange;
+import io.keplerfs.text.RangeRequest;
 import java.util.BitSet;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

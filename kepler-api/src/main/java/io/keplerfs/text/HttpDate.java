@@ -1,6 +1,5 @@
-package io.keplerfs.gateway.web.message;
+package io.keplerfs.text;
 
-import io.netty.handler.codec.DateFormatter;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -8,7 +7,6 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoField;
-import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -29,7 +27,7 @@ public final class HttpDate {
     private HttpDate() {}
 
     public static String format(Instant instant) {
-        return DateFormatter.format(Date.from(instant));
+        return FIXED.format(instant.atOffset(ZoneOffset.UTC));
     }
 
     /** Parses a date. Returns empty if it is malformed, and the header is then ignored (section 13.1.3). */

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.web.message;
+package io.keplerfs.text;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.web.message;
+package io.keplerfs.text;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

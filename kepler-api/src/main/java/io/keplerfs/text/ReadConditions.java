@@ -1,13 +1,10 @@
-package io.keplerfs.gateway.http.call;
+package io.keplerfs.text;
 
-import io.keplerfs.FileInfo;
-import io.keplerfs.gateway.web.message.HttpDate;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Evaluates the conditional headers of a GET or HEAD in the order of RFC 9110, section 13.2.2.
@@ -22,29 +19,28 @@ public final class ReadConditions {
         FAILED
     }
 
-    private final HttpHeaders headers;
+    private final Function<String, List<String>> headers;
     private final String etag;
     private final Instant modifiedAt;
 
-    public ReadConditions(HttpHeaders headers, FileInfo file) {
+    /** @param headers returns all values of a header */
+    public ReadConditions(Function<String, List<String>> headers, String etag, Instant modifiedAt) {
         this.headers = headers;
-        this.etag = file.etag();
-        this.modifiedAt = file.modifiedAt().truncatedTo(ChronoUnit.SECONDS);
+        this.etag = etag;
+        this.modifiedAt = modifiedAt.truncatedTo(ChronoUnit.SECONDS);
     }
 
     public Verdict verdict() {
-        if (headers.contains(HttpHeaderNames.IF_MATCH)) {
-            if (!named(HttpHeaderNames.IF_MATCH, true)) {
+        if (!headers.apply("If-Match").isEmpty()) {
+            if (!named("If-Match", true)) {
                 return Verdict.FAILED;
             }
-        } else if (date(HttpHeaderNames.IF_UNMODIFIED_SINCE)
-                .map(modifiedAt::isAfter)
-                .orElse(false)) {
+        } else if (date("If-Unmodified-Since").map(modifiedAt::isAfter).orElse(false)) {
             return Verdict.FAILED;
         }
-        boolean unchanged = headers.contains(HttpHeaderNames.IF_NONE_MATCH)
-                ? named(HttpHeaderNames.IF_NONE_MATCH, false)
-                : date(HttpHeaderNames.IF_MODIFIED_SINCE)
+        boolean unchanged = !headers.apply("If-None-Match").isEmpty()
+                ? named("If-None-Match", false)
+                : date("If-Modified-Since")
                         .map(since -> !modifiedAt.isAfter(since))
                         .orElse(false);
         return unchanged ? Verdict.NOT_MODIFIED : Verdict.SEND;
@@ -55,7 +51,7 @@ public final class ReadConditions {
      * within one second share it, and the client would mix parts of two versions.
      */
     public boolean rangeApplies() {
-        List<String> values = headers.getAll(HttpHeaderNames.IF_RANGE);
+        List<String> values = headers.apply("If-Range");
         if (values.isEmpty()) {
             return true;
         }
@@ -63,8 +59,8 @@ public final class ReadConditions {
         return values.size() == 1 && tags.size() == 1 && tags.get(0).matchesStrongly(etag);
     }
 
-    private boolean named(CharSequence header, boolean strongly) {
-        for (String value : headers.getAll(header)) {
+    private boolean named(String header, boolean strongly) {
+        for (String value : headers.apply(header)) {
             if (value.trim().equals("*")) {
                 return true;
             }
@@ -77,8 +73,7 @@ public final class ReadConditions {
         return false;
     }
 
-    private Optional<Instant> date(CharSequence header) {
-        String value = headers.get(header);
-        return value == null ? Optional.empty() : HttpDate.parse(value);
+    private Optional<Instant> date(String header) {
+        return headers.apply(header).stream().findFirst().flatMap(HttpDate::parse);
     }
 }

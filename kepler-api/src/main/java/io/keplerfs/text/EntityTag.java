@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.http.call;
+package io.keplerfs.text;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ public record EntityTag(String value, boolean weak) {
     }
 
     /** Parses a list of ETags. Returns an empty list if any of them is malformed. */
-    static List<EntityTag> parseList(String text) {
+    public static List<EntityTag> parseList(String text) {
         List<EntityTag> tags = new ArrayList<>();
         Matcher matcher = TAG.matcher(text);
         int at = 0;
