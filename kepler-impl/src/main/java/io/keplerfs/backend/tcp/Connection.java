@@ -12,11 +12,14 @@ import org.jspecify.annotations.Nullable;
 final class Connection {
     static final String SECRET_REMOVED = "the cluster secret with which it was opened was removed";
 
+    /** @param isPlanned whether no call needed the connection any more */
+    private record End(String reason, boolean isPlanned) {}
+
     private final TransportContext context;
     private final Handshake.Greeted greeted;
     private final FrameReader reader;
     private final FrameWriter writer;
-    private final AtomicReference<@Nullable String> end = new AtomicReference<>();
+    private final AtomicReference<@Nullable End> end = new AtomicReference<>();
     private volatile long lastReceivedNanos;
     private volatile long lastSentNanos;
     private volatile long awaitingSinceNanos;
@@ -79,10 +82,19 @@ final class Connection {
 
     /** Closes the socket. The first call returns true, and its reason is kept. */
     boolean end(String reason) {
+        return end(new End(reason, false));
+    }
+
+    /** Ends a connection that no call needs. */
+    boolean retire() {
+        return end(new End("unused", true));
+    }
+
+    private boolean end(End how) {
         if (!ended()) {
             endedNanos = context.now();
         }
-        boolean first = end.compareAndSet(null, reason);
+        boolean first = end.compareAndSet(null, how);
         if (first) {
             Sockets.close(greeted.channel());
         }
@@ -98,8 +110,13 @@ final class Connection {
         return endedNanos;
     }
 
+    boolean isRetired() {
+        End how = end.get();
+        return how != null && how.isPlanned;
+    }
+
     String endReason() {
-        String reason = end.get();
-        return reason == null ? "still open" : reason;
+        End how = end.get();
+        return how == null ? "still open" : how.reason;
     }
 }

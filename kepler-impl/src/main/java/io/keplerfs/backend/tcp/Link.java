@@ -46,8 +46,6 @@ final class Link {
         CLOSED
     }
 
-    private static final String UNUSED = "unused";
-
     /** More than an address has. A peer can choose the text of its refusal. */
     private static final int MAX_LOGGED_FAILURES = 16;
 
@@ -255,7 +253,7 @@ final class Link {
             opened.end(Sockets.reason(failed));
         } finally {
             opened.end("its thread ended");
-            afterConnection(opened.endReason());
+            afterConnection(opened);
         }
     }
 
@@ -279,18 +277,17 @@ final class Link {
      * Changes the state before it completes the futures, so that a caller that learns of a failure does not find the peer
      * reachable.
      */
-    private void afterConnection(String reason) {
-        List<PendingCall> lost = calls.takeStarted(reason);
-        disconnected(reason);
+    private void afterConnection(Connection ended) {
+        List<PendingCall> lost = calls.takeStarted(ended.endReason());
+        disconnected(ended.endReason(), !ended.isRetired());
         lost.forEach(PendingCall::complete);
     }
 
-    private synchronized void disconnected(String reason) {
+    private synchronized void disconnected(String reason, boolean broke) {
         connection = null;
         if (state == State.CLOSED) {
             return;
         }
-        boolean broke = !reason.equals(UNUSED);
         boolean recentlyUsed = !context.passed(context.timings().idle(), lastCalledNanos);
         if (broke && recentlyUsed) {
             log.info("{}: connection broke: {}", name, reason);
@@ -348,7 +345,7 @@ final class Link {
             checkSecret();
             current = connection;
             boolean unused = calls.isEmpty() && context.passed(context.timings().idle(), lastCalledNanos);
-            if (current != null && unused && current.end(UNUSED)) {
+            if (current != null && unused && current.retire()) {
                 calls.wake();
             }
             if (state == State.IDLE && unused) {
@@ -367,7 +364,8 @@ final class Link {
     synchronized void checkSecret() {
         if (connection != null && connection.hasFormerSecret()) {
             if (calls.isEmpty()) {
-                endConnection(UNUSED);
+                connection.retire();
+                calls.wake();
             } else if (connection.hasRemovedSecret()) {
                 endConnection(Connection.SECRET_REMOVED);
             }

@@ -65,7 +65,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class FastWrites {
     private static final String INTENT = "intent";
-    private static final String MUST_BE_KEPT = "the current version must be kept as a conflict first";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** A first delivery within this time was not held up. An ordinary put may wait as long for a slow owner. */
     private static final Duration AT_ONCE = Duration.ofSeconds(2);
@@ -370,7 +369,7 @@ public final class FastWrites {
             }
             RegisterValue current = refused.current();
             CompletableFuture<Void> dropped = dropIfOverwritten(key, kept, current);
-            if (!refused.reason().equals(MUST_BE_KEPT)) {
+            if (!refused.forNow()) {
                 return dropped.thenApply(ended -> outcome);
             }
             return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
@@ -421,7 +420,7 @@ public final class FastWrites {
         return decision instanceof ChangeFunction.Write
                         && !kept.contains(StoredVersion.idOf(current))
                         && wouldLose(attempt, current)
-                ? new ChangeFunction.Refuse(MUST_BE_KEPT)
+                ? ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first")
                 : decision;
     }
 

@@ -80,10 +80,19 @@ public interface ChangeFunction {
      *
      * @param reason text for the caller
      */
-    record Refuse(String reason) implements Decline {
+    record Refuse(String reason, boolean forNow) implements Decline {
+        public Refuse(String reason) {
+            this(reason, false);
+        }
+
+        /** The caller has something to do first, and then tries again. */
+        public static Refuse forNow(String reason) {
+            return new Refuse(reason, true);
+        }
+
         @Override
         public ChangeResult resultOn(RegisterValue current) {
-            return new ChangeResult.Refused(reason, current);
+            return new ChangeResult.Refused(reason, current, forNow);
         }
     }
 

@@ -69,7 +69,11 @@ public sealed interface ChangeResult {
      *
      * @param current the value that the condition was checked against
      */
-    record Refused(String reason, RegisterValue current) implements ChangeResult {}
+    record Refused(String reason, RegisterValue current, boolean forNow) implements ChangeResult {
+        public Refused(String reason, RegisterValue current) {
+            this(reason, current, false);
+        }
+    }
 
     /** A check of the caller has failed with this error. The write did not happen. */
     record Rejected(KeplerException error) implements ChangeResult {}
