@@ -133,7 +133,7 @@ public final class DeleteOptions {
         return values.retry;
     }
 
-    /** The longest wait for the commit. */
+    /** The longest wait for a turn on a busy node and the commit together. */
     public Duration timeout() {
         return values.timeout;
     }

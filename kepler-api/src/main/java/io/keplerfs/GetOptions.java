@@ -57,7 +57,7 @@ public final class GetOptions {
     }
 
     /**
-     * The longest wait for the version, and for a free buffer. A node that sends no byte of a chunk for 15 s counts as
+     * The longest wait for a turn on a busy node and the version together, and for each free buffer. A node that sends no byte of a chunk for 15 s counts as
      * failed, whatever this timeout is.
      */
     public Duration timeout() {

@@ -299,7 +299,7 @@ public final class PutOptions {
     }
 
     /**
-     * The longest wait for each of these: a turn on a busy node, a free buffer, the final commit.
+     * The longest wait for a turn on a busy node and the commit together. A stream has it for its turn and for each free buffer too.
      * A node that takes no byte of a chunk for 15 s counts
      * as failed, whatever this timeout is.
      */

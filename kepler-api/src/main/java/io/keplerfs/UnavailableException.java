@@ -22,7 +22,8 @@ public final class UnavailableException extends KeplerException {
     private enum Kind {
         OUTAGE,
         NO_SPACE,
-        CLOSED
+        CLOSED,
+        OVERLOAD
     }
 
     /** @param message what happened, with which values, and what to do */
@@ -47,6 +48,20 @@ public final class UnavailableException extends KeplerException {
         super(message, cause);
         this.retryAfter = retryAfter;
         this.kind = kind;
+        if (kind != Kind.OVERLOAD) {
+            super.fillInStackTrace();
+        }
+    }
+
+    /** Makes the exception for a call that an overloaded node refuses at once. It has no stack trace, which costs more than the refusal. */
+    public static UnavailableException overloaded(String message) {
+        return new UnavailableException(message, DEFAULT_RETRY, Kind.OVERLOAD, null);
+    }
+
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+        // The constructor of Throwable calls this before the kind is set.
+        return kind == null ? this : super.fillInStackTrace();
     }
 
     /** Makes the exception for full disks: that of the answering node, or those of too many owners. */
@@ -71,7 +86,8 @@ public final class UnavailableException extends KeplerException {
 
     /** The same outcome with the stack of the caller. */
     UnavailableException again() {
-        return new UnavailableException(String.valueOf(getMessage()), retryAfter, kind, this);
+        return new UnavailableException(
+                String.valueOf(getMessage()), retryAfter, kind == Kind.OVERLOAD ? Kind.OUTAGE : kind, this);
     }
 
     /** Time to wait before the next try. */

@@ -78,9 +78,12 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
         if (!services.writer.inline().fits(name, content.length, options)) {
             return services.streams(async).ofArray(name + "/" + key, content, options, putOf(key, options));
         }
-        return async.write(Demand.put(name, key, content.length, options), options.version(), (version, patience) -> {
+        Demand demand = Demand.put(name, key, content.length, options);
+        long begunNanos = services.loop.nanoTime();
+        return async.write(demand, options.version(), (version, patience) -> {
             check(key, options);
-            return services.writer.putInline(name, key, new Manifest.Inline(content), options, version, patience);
+            PutOptions left = options.withTimeout(demand.timeLeft(services.loop, begunNanos));
+            return services.writer.putInline(name, key, new Manifest.Inline(content), left, version, patience);
         });
     }
 
@@ -170,10 +173,13 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options) {
-        return async.write(Demand.delete(name, key, options), options.version(), (version, patience) -> {
+        Demand demand = Demand.delete(name, key, options);
+        long begunNanos = services.loop.nanoTime();
+        return async.write(demand, options.version(), (version, patience) -> {
             NameRules.checkFile(name, key);
             refuseFastConditions(options.durability(), WriteCondition.of(options));
-            return services.writer.delete(name, key, options, version, patience);
+            DeleteOptions left = options.withTimeout(demand.timeLeft(services.loop, begunNanos));
+            return services.writer.delete(name, key, left, version, patience);
         });
     }
 

@@ -169,7 +169,11 @@ class OverloadFigures {
     private void callAsync() {
         String key = nextKey();
         CompletableFuture<?> call = CALL.equals("get") ? files.getAsync("read") : files.putAsync(key, content, OPTIONS);
-        var unused = call.whenComplete((result, failure) -> count(failure));
+        // With whenComplete, the caller would pay for a CompletionException and its stack trace.
+        var unused = call.handle((result, failure) -> {
+            count(failure);
+            return true;
+        });
     }
 
     private void count(Throwable failure) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -175,6 +176,20 @@ class StrainedNodeTest {
         for (var put : puts) {
             assertThat(files.get(put.get().key())).isEqualTo(CONTENT);
         }
+    }
+
+    @Test
+    void aReadIntoAnArrayWaitsWhileOthersFillTheirs() throws Exception {
+        byte[] content = new byte[2 << 20];
+        files.put("large", content);
+        CompletableFuture<byte[]> other = new CompletableFuture<>();
+        inside.calls().budget().arrays().inTurn(inside.loop(), Integer.MAX_VALUE, Duration.ofMinutes(1), () -> other);
+        var file = files.snapshotAsync("large", GetOptions.defaults().withTimeout(Duration.ofSeconds(1)))
+                .get();
+
+        assertThatThrownBy(() -> file.readAsync(0, content.length).get()).hasMessageContaining("read into arrays");
+        other.complete(CONTENT);
+        assertThat(files.getAsync("large").get()).isEqualTo(content);
     }
 
     @Test

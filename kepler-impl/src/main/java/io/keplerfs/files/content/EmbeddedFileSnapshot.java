@@ -55,7 +55,13 @@ public record EmbeddedFileSnapshot(
         if (manifest.content() instanceof Manifest.Inline inline) {
             return inline.read(info, (int) offset, length);
         }
-        return new FileRangeReader(this, offset, offset + length).readAll();
+        return calls.running()
+                .budget()
+                .fillArray(
+                        reader.loop(),
+                        length,
+                        options.timeout(),
+                        () -> new FileRangeReader(this, offset, offset + length).readAll());
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,11 @@ public final class AdmissionQueue {
     /** The first kind is served next. No line is empty. */
     private final Map<Demand.Kind, Line> lines = new LinkedHashMap<>();
 
+    private final Flood flood = new Flood();
+
+    /** No waiting call expires sooner. */
+    private long nextExpiryNanos;
+
     private int limit;
     private int waiting;
     private long arrivals;
@@ -83,10 +89,9 @@ public final class AdmissionQueue {
         }
 
         /** Whether the line is too long for the timeout of a new call. The pace of its first moments says little, so a burst gets in. */
-        boolean isHopelessFor(Turn turn) {
-            double timeouts = (double) (turn.sinceNanos - sinceNanos)
-                    / turn.demand.timeout().toNanos();
-            return timeouts > 0.25 && turns.size() > served / timeouts;
+        boolean isHopelessFor(Demand demand, long nowNanos) {
+            double waits = (double) (nowNanos - sinceNanos) / demand.longestWaitNanos();
+            return waits > 0.25 && turns.size() > served / waits;
         }
 
         /**
@@ -95,8 +100,7 @@ public final class AdmissionQueue {
          */
         Turn takeNext(long nowNanos) {
             Turn oldest = turns.first();
-            boolean isLate =
-                    nowNanos - oldest.sinceNanos > oldest.demand.timeout().toNanos() / 2;
+            boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.longestWaitNanos() / 2;
             Turn next = isLate ? turns.last() : oldest;
             turns.remove(next);
             served++;
@@ -114,6 +118,7 @@ public final class AdmissionQueue {
         final Demand demand;
         final @Nullable Object laneKey;
         final BooleanSupplier isIdle;
+        final long expiryNanos;
 
         @Nullable
         Lane lane;
@@ -128,6 +133,7 @@ public final class AdmissionQueue {
             this.laneKey = demand.lane();
             this.isIdle = isIdle;
             this.sinceNanos = nowNanos;
+            this.expiryNanos = nowNanos + demand.longestWaitNanos();
         }
     }
 
@@ -163,8 +169,7 @@ public final class AdmissionQueue {
         return switch (arrival) {
             case RUNS -> run(loop, turn, work);
             case WAITS -> runLater(loop, turn, work);
-            case REFUSED ->
-                CompletableFuture.failedFuture(demand.refusal("this node is overloaded: too many calls wait already"));
+            case REFUSED -> CompletableFuture.failedFuture(demand.refusalAtOnce());
         };
     }
 
@@ -178,30 +183,44 @@ public final class AdmissionQueue {
     }
 
     private <T> CompletableFuture<T> runLater(Loop loop, Turn turn, Supplier<CompletableFuture<T>> work) {
-        // Setting a timer takes a lock that the loop needs.
-        loop.execute(() -> limitWait(loop, turn));
         return turn.granted.thenCompose(granted -> run(loop, turn, work));
     }
 
-    private void limitWait(Loop loop, Turn turn) {
-        Duration timeout = turn.demand.timeout();
-        Loop.Timer expiry = loop.schedule(timeout, () -> {
-            if (withdraw(loop, turn)) {
-                turn.granted.completeExceptionally(turn.demand.refusal(
-                        "this node is overloaded: the call got no turn within " + timeout.toMillis() + " ms"));
-            }
-        });
-        turn.granted.thenAccept(granted -> expiry.cancel());
+    /** Tells during a flood whether the call would be refused, before anything is allocated for it. */
+    boolean refusesAtOnce(Loop loop, Demand demand) {
+        if (!flood.isOn() || demand.kind() == Demand.Kind.EXEMPT) {
+            return false;
+        }
+        Object laneKey = demand.lane();
+        long nowNanos = loop.nanoTime();
+        synchronized (entrance) {
+            return refuses(demand, laneKey, nowNanos);
+        }
+    }
+
+    private synchronized boolean refuses(Demand demand, @Nullable Object laneKey, long nowNanos) {
+        flood.update(nowNanos);
+        Lane lane = laneKey == null ? null : lanes.get(laneKey);
+        Line line = lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
+        boolean refuses = line != null && isTooLong(line, demand, nowNanos);
+        if (refuses) {
+            countRefusal();
+        }
+        return refuses;
+    }
+
+    private void countRefusal() {
+        refused++;
+        flood.refused();
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {
+        if (refuses(turn.demand, turn.laneKey, turn.sinceNanos)) {
+            return Arrival.REFUSED;
+        }
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
         boolean fitsLane = lane == null || lane.inside < LANE_WIDTH;
         boolean runs = fitsLane && running.size() < limit;
-        if (!runs && isTooLong(lane == null || fitsLane ? lineOf(turn) : lane.outside, turn)) {
-            refused++;
-            return Arrival.REFUSED;
-        }
         turn.number = arrivals++;
         if (turn.laneKey != null) {
             turn.lane = lanes.computeIfAbsent(turn.laneKey, key -> new Lane());
@@ -218,38 +237,71 @@ public final class AdmissionQueue {
         if (fitsLane) {
             lineOf(turn).add(turn, turn.sinceNanos);
         }
-        waiting++;
+        if (waiting++ == 0) {
+            nextExpiryNanos = turn.expiryNanos;
+        }
+        noteExpiry(turn);
         sweepLater(loop);
         return Arrival.WAITS;
     }
 
-    /** A short line always takes the call, so that a flood of one kind or key does not shut out the others. */
-    private boolean isTooLong(Line line, Turn turn) {
-        return line.turns.size() >= leastRunning && (waiting >= mostWaiting || line.isHopelessFor(turn));
+    /**
+     * A short line always takes the call, so that a flood of one kind or key does not shut out the others. During a flood, lines stay
+     * just long enough to fill every free turn. Longer ones serve no more calls, and the garbage collector must copy them.
+     */
+    private boolean isTooLong(Line line, Demand demand, long nowNanos) {
+        int length = line.turns.size();
+        return length >= leastRunning
+                && (waiting >= mostWaiting
+                        || (flood.isOn() && length >= 2 * mostRunning)
+                        || line.isHopelessFor(demand, nowNanos));
     }
 
     private Line lineOf(Turn turn) {
         return lines.computeIfAbsent(turn.demand.kind(), kind -> new Line());
     }
 
-    /** Returns false if the call has got its turn meanwhile. */
-    private synchronized boolean withdraw(Loop loop, Turn turn) {
+    /** Refuses the calls that have waited too long. One pass is cheaper than a timer for each call. */
+    private void refuseExpired(Loop loop, long nowNanos) {
+        List<Turn> queued = Stream.concat(lanes.values().stream().map(lane -> lane.outside), lines.values().stream())
+                .flatMap(line -> line.turns.stream())
+                .toList();
+        nextExpiryNanos = nowNanos + LONGEST_TURN.toNanos();
+        for (Turn turn : queued) {
+            if (turn.expiryNanos - nowNanos > 0) {
+                noteExpiry(turn);
+            } else {
+                withdraw(loop, turn);
+                loop.execute(() -> turn.granted.completeExceptionally(turn.demand.refusal(
+                        "this node is overloaded: the call" + " got no turn in time for its timeout of "
+                                + turn.demand.timeout().toMillis() + " ms")));
+            }
+        }
+    }
+
+    private void noteExpiry(Turn turn) {
+        if (turn.expiryNanos - nextExpiryNanos < 0) {
+            nextExpiryNanos = turn.expiryNanos;
+        }
+    }
+
+    private void withdraw(Loop loop, Turn turn) {
         Line line = lines.get(turn.demand.kind());
         if (line != null && line.remove(turn)) {
             if (line.isEmpty()) {
                 lines.remove(turn.demand.kind());
             }
             leaveLane(loop, turn);
-        } else if (turn.lane == null || !turn.lane.outside.remove(turn)) {
-            return false;
+        } else if (turn.lane != null) {
+            turn.lane.outside.remove(turn);
         }
         waiting--;
-        refused++;
-        return true;
+        countRefusal();
     }
 
     private synchronized void end(Loop loop, Turn turn) {
         if (running.remove(turn)) {
+            flood.served();
             if (!lines.isEmpty()) {
                 boolean quick = loop.nanoTime() - turn.sinceNanos < QUICK_NANOS;
                 limit = quick ? Math.min(mostRunning, limit + 1) : Math.max(leastRunning, limit - 1);
@@ -292,7 +344,7 @@ public final class AdmissionQueue {
         }
     }
 
-    /** Takes the turns from calls that make no use of them. */
+    /** Takes the turns from calls that make no use of them, and ends the waits that have lasted too long. */
     private synchronized void sweep(Loop loop) {
         long nowNanos = loop.nanoTime();
         for (Turn turn : List.copyOf(running)) {
@@ -300,6 +352,9 @@ public final class AdmissionQueue {
             if (nowNanos - turn.sinceNanos >= allowed.toNanos()) {
                 end(loop, turn);
             }
+        }
+        if (nowNanos - nextExpiryNanos >= 0) {
+            refuseExpired(loop, nowNanos);
         }
         sweeps = false;
         sweepLater(loop);

@@ -105,6 +105,16 @@ public final class ApplicationCalls {
         }
     }
 
+    /** Tells the watcher of a call that was refused at once. */
+    KeplerException watchedRefusal(Demand demand) {
+        KeplerException refused = demand.refusalAtOnce();
+        var end = demand.name().isEmpty() ? null : watcher.begin(demand.name(), demand.bucket(), demand.key());
+        if (end != null) {
+            end.accept(null, refused);
+        }
+        return refused;
+    }
+
     /** Work on the thread of the caller. */
     public interface Work<T> {
         T run() throws IOException;

@@ -27,6 +27,9 @@ public record AsyncCalls(
         Executor callbacks,
         Executor completion,
         Patience patience) {
+    /** Is not worth a timer. */
+    private static final Duration SHORT_WAIT = Duration.ofMillis(50);
+
     public AsyncCalls(ApplicationCalls running, Loop loop, Registers registers, Executor callbacks) {
         this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS);
     }
@@ -60,7 +63,7 @@ public record AsyncCalls(
     }
 
     public <T> CompletableFuture<T> read(Demand demand, Call<T> call) {
-        return unlessRefused(() -> trackRead(demand, call));
+        return unlessRefused(demand, () -> trackRead(demand, call));
     }
 
     /** Reads even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
@@ -69,8 +72,29 @@ public record AsyncCalls(
     }
 
     private <T> CompletableFuture<T> trackRead(Demand demand, Call<T> call) {
+        long begunNanos = loop.nanoTime();
+        Call<T> inTime = () -> withinTimeLeft(demand, begunNanos, call.start());
         return running.track(
-                new CompletableFuture<>(), completion, demand.timeout(), running.reading(), () -> inTurn(demand, call));
+                new CompletableFuture<>(),
+                completion,
+                demand.timeout(),
+                running.reading(),
+                () -> inTurn(demand, inTime));
+    }
+
+    /** A get or head that has waited for its turn ends at its timeout. Its snapshot keeps the whole timeout for later reads. */
+    private <T> CompletableFuture<T> withinTimeLeft(Demand demand, long begunNanos, CompletableFuture<T> read) {
+        Duration left = demand.timeLeft(loop, begunNanos);
+        boolean hasOneStep = demand.kind() == Demand.Kind.GET || demand.kind() == Demand.Kind.HEAD;
+        if (hasOneStep && left.compareTo(demand.timeout().minus(SHORT_WAIT)) < 0) {
+            Loop.Timer timer = loop.schedule(
+                    left,
+                    () -> read.completeExceptionally(demand.refusal(
+                            "this node is overloaded: the read waited for its turn, and did not end within "
+                                    + demand.timeout().toMillis() + " ms")));
+            read.whenComplete((result, failure) -> timer.cancel());
+        }
+        return read;
     }
 
     public <T> CompletableFuture<T> write(Write<T> write) {
@@ -83,7 +107,7 @@ public record AsyncCalls(
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
     public <T> CompletableFuture<T> write(Demand demand, Optional<VersionId> chosen, Write<T> write) {
-        return unlessRefused(() -> trackWrite(demand, chosen, write));
+        return unlessRefused(demand, () -> trackWrite(demand, chosen, write));
     }
 
     /** Writes even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
@@ -105,7 +129,7 @@ public record AsyncCalls(
 
     /** Starts a put that gets its id later, when its commit begins. It takes its turns through the source. */
     public <T> CompletableFuture<T> upload(UploadSource source, Duration timeout, Call<T> put) {
-        return unlessRefused(() -> track(source.commit(), source::giveUp, timeout, () -> start(put)));
+        return unlessRefused(Demand.EXEMPT, () -> track(source.commit(), source::giveUp, timeout, () -> start(put)));
     }
 
     private <T> CompletableFuture<T> track(
@@ -125,8 +149,15 @@ public record AsyncCalls(
         return start(() -> running.watched(demand.name(), demand.bucket(), demand.key(), queued));
     }
 
-    private <T> CompletableFuture<T> unlessRefused(Supplier<CompletableFuture<T>> call) {
-        return running.refusal().map(CompletableFuture::<T>failedFuture).orElseGet(call);
+    private <T> CompletableFuture<T> unlessRefused(Demand demand, Supplier<CompletableFuture<T>> call) {
+        return refusalOf(demand).map(CompletableFuture::<T>failedFuture).orElseGet(call);
+    }
+
+    /** Why the node refuses this call before it looks at its arguments. */
+    public Optional<? extends KeplerException> refusalOf(Demand demand) {
+        return running.budget().calls().refusesAtOnce(loop, demand)
+                ? Optional.of(running.watchedRefusal(demand))
+                : running.refusal();
     }
 
     private static <T> CompletableFuture<T> start(Call<T> call) {

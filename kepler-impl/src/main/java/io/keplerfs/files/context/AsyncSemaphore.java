@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,28 +15,35 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncSemaphore {
     private final String overload;
 
-    /** Held for a few instructions, never while a future completes. */
+    private final int all;
+
+    /** The permits that each caller needs. The lock is held for a few instructions, never while a future completes. */
     @GuardedBy("this")
-    private final Set<CompletableFuture<@Nullable Void>> waiting = new LinkedHashSet<>();
+    private final Map<CompletableFuture<@Nullable Void>, Integer> waiting = new LinkedHashMap<>();
 
     @GuardedBy("this")
     private int available;
 
     /** @param overload the message for a caller that gets no permit in time */
     public AsyncSemaphore(int permits, String overload) {
+        this.all = permits;
         this.available = permits;
         this.overload = overload;
     }
 
     /** Completes when a permit was taken. Fails with {@link UnavailableException} after the timeout. */
     public CompletableFuture<@Nullable Void> acquire(Loop loop, Duration timeout) {
+        return acquire(loop, 1, timeout);
+    }
+
+    private CompletableFuture<@Nullable Void> acquire(Loop loop, int permits, Duration timeout) {
         CompletableFuture<@Nullable Void> acquired = new CompletableFuture<>();
         synchronized (this) {
-            if (available > 0) {
-                available--;
+            if (available >= permits && waiting.isEmpty()) {
+                available -= permits;
                 return CompletableFuture.completedFuture(null);
             }
-            waiting.add(acquired);
+            waiting.put(acquired, permits);
         }
         Loop.Timer timer = loop.schedule(timeout, () -> timeOut(acquired, timeout));
         acquired.whenComplete((permit, failure) -> timer.cancel());
@@ -45,10 +52,17 @@ public final class AsyncSemaphore {
 
     /** Starts the work when it has a permit, which is free again when the work has ended. */
     public <T> CompletableFuture<T> inTurn(Loop loop, Duration timeout, Supplier<CompletableFuture<T>> work) {
-        CompletableFuture<@Nullable Void> turn = acquire(loop, timeout);
+        return inTurn(loop, 1, timeout, work);
+    }
+
+    /** The same with several permits. Work that needs more than there are runs alone. */
+    public <T> CompletableFuture<T> inTurn(
+            Loop loop, int needed, Duration timeout, Supplier<CompletableFuture<T>> work) {
+        int permits = Math.min(needed, Math.max(1, all));
+        CompletableFuture<@Nullable Void> turn = acquire(loop, permits, timeout);
         // The loop passes the turn on. Otherwise a queue of callers that fail at once would overflow the stack.
         return turn.thenCompose(mine -> work.get())
-                .whenComplete((result, failure) -> turn.thenRun(() -> loop.execute(this::release)));
+                .whenComplete((result, failure) -> turn.thenRun(() -> loop.execute(() -> release(permits))));
     }
 
     private void timeOut(CompletableFuture<@Nullable Void> acquired, Duration timeout) {
@@ -57,6 +71,8 @@ public final class AsyncSemaphore {
         synchronized (this) {
             waiting.remove(acquired);
         }
+        // Those behind it may need fewer.
+        release(0);
     }
 
     synchronized int waiters() {
@@ -64,19 +80,26 @@ public final class AsyncSemaphore {
     }
 
     public void release() {
-        while (true) {
-            CompletableFuture<@Nullable Void> next;
-            synchronized (this) {
-                if (waiting.isEmpty()) {
-                    available++;
-                    return;
-                }
-                next = waiting.iterator().next();
-                waiting.remove(next);
-            }
-            if (next.complete(null)) {
-                return;
-            }
+        release(1);
+    }
+
+    private void release(int permits) {
+        int freed = permits;
+        for (var next = takeNext(freed); next != null; next = takeNext(freed)) {
+            freed = next.getKey().complete(null) ? 0 : next.getValue();
         }
+    }
+
+    /** Adds the freed permits, and takes those of the first caller, if they are enough for it. */
+    private synchronized Map.@Nullable Entry<CompletableFuture<@Nullable Void>, Integer> takeNext(int freed) {
+        available += freed;
+        var first = waiting.isEmpty() ? null : waiting.entrySet().iterator().next();
+        if (first == null || first.getValue() > available) {
+            return null;
+        }
+        var next = Map.entry(first.getKey(), first.getValue());
+        waiting.remove(next.getKey());
+        available -= next.getValue();
+        return next;
     }
 }

@@ -1,7 +1,11 @@
 package io.keplerfs.files.context;
 
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.values.Measure;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Bounds the work and the memory that the calls of a node take together. Chunks have their own {@link NodeContext.Limits}.
@@ -10,8 +14,10 @@ import java.util.List;
  * @param streams admits puts before the first read of their stream, so that those that wait hold no bytes
  * @param copies arrays that are passed to streams of the application
  * @param pieces bytes that readers without a whole chunk have fetched and not yet used
+ * @param arrays one permit for each KiB of the arrays that async reads are filling
  */
-public record CallBudget(AdmissionQueue calls, AdmissionQueue streams, BufferBudget copies, BufferBudget pieces) {
+public record CallBudget(
+        AdmissionQueue calls, AdmissionQueue streams, BufferBudget copies, BufferBudget pieces, AsyncSemaphore arrays) {
     /** Enough to fill the groups of the commit log, and few enough for a slow machine to end them within a round. */
     static final int LEAST_RUNNING = 128;
 
@@ -29,7 +35,16 @@ public record CallBudget(AdmissionQueue calls, AdmissionQueue streams, BufferBud
                 new AdmissionQueue(LEAST_RUNNING, MOST_RUNNING, mostWaiting),
                 new AdmissionQueue(MOST_STREAMS, MOST_STREAMS, mostWaiting),
                 new BufferBudget(heapBytes / 32),
-                new BufferBudget(heapBytes / 8));
+                new BufferBudget(heapBytes / 8),
+                new AsyncSemaphore(
+                        (int) Math.min(Integer.MAX_VALUE, (heapBytes / 4) >> 10),
+                        "too many files are being read into arrays. Read large files as streams"));
+    }
+
+    /** Starts a read that allocates an array, when the arrays of the running ones leave space for it. */
+    public CompletableFuture<byte[]> fillArray(
+            Loop loop, int bytes, Duration timeout, Supplier<CompletableFuture<byte[]>> read) {
+        return arrays.inTurn(loop, (bytes >> 10) + 1, timeout, read);
     }
 
     public List<Measure> measures() {

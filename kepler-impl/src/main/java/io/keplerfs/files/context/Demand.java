@@ -5,6 +5,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,13 +16,18 @@ import org.jspecify.annotations.Nullable;
  * Describes a call to the {@link AdmissionQueue}.
  *
  * @param name for the {@link CallWatcher}. Empty if the call is not measured
- * @param timeout how long the call may wait for its turn
+ * @param timeout for the wait and the work together
  * @param retried the id of a write that may have been sent before
  */
 public record Demand(Kind kind, String name, String bucket, String key, Duration timeout, Optional<VersionId> retried) {
     public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand EXEMPT = of(Kind.EXEMPT, PutOptions.DEFAULT_TIMEOUT);
+
+    /** The part of a long timeout that the wait leaves for the work. A write that starts without time ends indeterminate. */
+    static final Duration LEAST_FOR_WORK = Duration.ofSeconds(5);
+
+    private static final String TOO_MANY = "this node is overloaded: too many calls wait already";
 
     /** The kinds are served in rotation, so a flood of one does not hold up the others. */
     public enum Kind {
@@ -76,6 +82,23 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
             case LISTING, CHANGES, JOIN, CONTENT -> kind;
             case GET, HEAD, OTHER, EXEMPT -> null;
         };
+    }
+
+    long longestWaitNanos() {
+        long nanos = timeout.toNanos();
+        return nanos - Math.min(nanos / 2, LEAST_FOR_WORK.toNanos());
+    }
+
+    /** What is left of the timeout for a call that began at that time, and has got its turn now. */
+    public Duration timeLeft(Loop loop, long begunNanos) {
+        long waitedMillis = Math.min(loop.nanoTime() - begunNanos, longestWaitNanos()) / 1_000_000;
+        return timeout.minusMillis(waitedMillis);
+    }
+
+    KeplerException refusalAtOnce() {
+        return retried.isPresent()
+                ? refusal(TOO_MANY)
+                : UnavailableException.overloaded(TOO_MANY + ". Nothing was changed");
     }
 
     KeplerException refusal(String problem) {

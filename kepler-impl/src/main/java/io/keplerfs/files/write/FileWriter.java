@@ -39,7 +39,7 @@ public record FileWriter(
     /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
     public CompletableFuture<FileInfo> put(
             String bucket, String key, UploadSource source, PutOptions asked, Patience patience) {
-        PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
+        PutOptions options = possibleHere(asked);
         long begunNanos = loop.nanoTime();
         CommitGate gate = (version, manifest) -> committer
                 .requireBucketFromBefore(begunNanos, bucket, asked)
@@ -66,13 +66,16 @@ public record FileWriter(
             UploadSource source,
             PutOptions options,
             Patience patience) {
-        return source.commitInTurn(loop, Demand.put(bucket, key, content.length, options), () -> {
+        Demand demand = Demand.put(bucket, key, content.length, options);
+        long arrivedNanos = loop.nanoTime();
+        return source.commitInTurn(loop, demand, () -> {
             Manifest.Inline copy = new Manifest.Inline(content.clone());
+            PutOptions left = options.withTimeout(demand.timeLeft(loop, arrivedNanos));
             return committer
-                    .requireBucketFromBefore(begunNanos, bucket, options)
+                    .requireBucketFromBefore(begunNanos, bucket, left)
                     .thenCompose(same -> registers.chosenOrNewVersion(options.version()))
                     .thenCompose(source::beginCommit)
-                    .thenCompose(version -> putInline(bucket, key, copy, options, version, patience));
+                    .thenCompose(version -> putInline(bucket, key, copy, left, version, patience));
         });
     }
 
@@ -84,7 +87,7 @@ public record FileWriter(
             PutOptions asked,
             VersionId version,
             Patience patience) {
-        PutOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
+        PutOptions options = possibleHere(asked);
         return committer
                 .findRegister(bucket, key, asked.durability(), options.timeout())
                 .thenCompose(register -> room.require(register, content.unchecked().length, options)
@@ -112,6 +115,10 @@ public record FileWriter(
                 .thenApply(put -> manifest.info(register, version, put.versioned())
                         .withReceipt(FileCommitter.receipt(
                                 options, put.done(), put.done().acked().size(), Set.of(), Set.of())));
+    }
+
+    private PutOptions possibleHere(PutOptions asked) {
+        return mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
     }
 
     /** A node without data has no disk on which a fast write could wait. */

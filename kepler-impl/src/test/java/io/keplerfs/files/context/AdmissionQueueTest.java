@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AdmissionQueueTest {
@@ -134,7 +135,7 @@ class AdmissionQueueTest {
         call("first", GET);
         call("old", GET);
         call("new", GET);
-        pass(1500);
+        pass(750);
         end("first");
 
         assertThat(started).containsOnlyKeys("first", "new");
@@ -144,7 +145,7 @@ class AdmissionQueueTest {
     void aCallIsRefusedAtOnceIfTheLineMovesTooSlowlyForItsTimeout() {
         call("first", GET);
         call("second", GET);
-        pass(1000);
+        pass(500);
 
         assertThat(call("hurried", GET)).isCompletedExceptionally();
         assertThat(call("patient", Demand.of(Demand.Kind.GET, Duration.ofMinutes(1))))
@@ -160,5 +161,36 @@ class AdmissionQueueTest {
         end("b");
 
         assertThat(started).containsOnlyKeys("a", "b", "c");
+    }
+
+    @Test
+    void duringAFloodTheLineStaysShortAndRefusalsHaveNoStackTrace() {
+        queue = new AdmissionQueue(1, 1, 10);
+        Demand patient = Demand.of(Demand.Kind.GET, Duration.ofHours(1));
+        IntStream.range(0, 100).forEach(i -> call("a" + i, patient));
+        IntStream.range(0, 8).forEach(i -> end("a" + i));
+        pass(Flood.WINDOW.toMillis());
+
+        assertThat(queue.waiting()).isEqualTo(2);
+        assertThat(call("more", patient).handle((done, failure) -> failure).getNow(null))
+                .isInstanceOfSatisfying(
+                        UnavailableException.class,
+                        refusal -> assertThat(refusal.getStackTrace()).isEmpty());
+        assertThat(queue.refusesAtOnce(loop, patient)).isTrue();
+        assertThat(queue.refusesAtOnce(loop, put("other kind"))).isFalse();
+
+        pass(2 * Flood.WINDOW.toMillis());
+        assertThat(call("after the flood", patient)).isNotDone();
+    }
+
+    @Test
+    void aShortTimeoutEndsBehindALongOne() {
+        call("first", GET);
+        var patient = call("patient", Demand.of(Demand.Kind.GET, Duration.ofHours(1)));
+        var hurried = call("hurried", GET);
+        pass(1100);
+
+        assertThat(hurried).isCompletedExceptionally();
+        assertThat(patient).isNotDone();
     }
 }

@@ -6,6 +6,8 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
@@ -55,5 +57,37 @@ class AsyncSemaphoreTest {
 
         permits.release();
         assertThat(patient).isCompleted();
+    }
+
+    @Test
+    void workThatNeedsSeveralPermitsIsNotOvertakenAndRunsAloneIfItNeedsTooMany() {
+        CompletableFuture<Void> large = new CompletableFuture<>();
+        List<String> started = new ArrayList<>();
+        acquire(1);
+        permits.inTurn(loop, 5, Duration.ofSeconds(10), () -> {
+            started.add("large");
+            return large;
+        });
+        CompletableFuture<Void> small = acquire(10);
+        assertThat(started).isEmpty();
+
+        permits.release();
+        assertThat(started).containsExactly("large");
+        assertThat(small).isNotDone();
+
+        large.complete(null);
+        assertThat(time.runUntil(small::isDone, Duration.ofSeconds(1))).isTrue();
+        assertThat(acquire(1)).isCompleted();
+        assertThat(acquire(1)).isNotDone();
+    }
+
+    @Test
+    void aLargeCallerThatTimesOutLetsTheNextOneIn() {
+        acquire(1);
+        permits.inTurn(loop, 2, Duration.ofSeconds(1), CompletableFuture::new);
+        CompletableFuture<Void> small = acquire(60);
+
+        time.runUntil(small::isDone, Duration.ofSeconds(2));
+        assertThat(small).isCompleted();
     }
 }
