@@ -32,6 +32,11 @@ final class Handles {
         losesNextAnswer.set(lose);
     }
 
+    /** Whether the caller must lose the answer that it has. Only one caller is told so. */
+    boolean takeLoss() {
+        return losesNextAnswer.getAndSet(false);
+    }
+
     KeplerNode node(TestNode node) {
         KeplerCluster cluster = cluster(() -> node.current().cluster());
         Handler handler = (method, arguments) -> switch (method.getName()) {
@@ -63,7 +68,7 @@ final class Handles {
             Object result = forward(cluster.get().bucket(name), method, arguments);
             if (mayLose && result instanceof CompletableFuture<?> put) {
                 return then(put, this::loseOrDeliver);
-            } else if (mayLose && result instanceof FileInfo written && losesNextAnswer.getAndSet(false)) {
+            } else if (mayLose && result instanceof FileInfo written && takeLoss()) {
                 throw lost(written);
             }
             return result;
@@ -72,7 +77,7 @@ final class Handles {
     }
 
     private void loseOrDeliver(Object written, CompletableFuture<Object> answer) {
-        if (losesNextAnswer.getAndSet(false)) {
+        if (takeLoss()) {
             answer.completeExceptionally(lost((FileInfo) written));
         } else {
             answer.complete(written);

@@ -85,6 +85,7 @@ final class KeplerExtension implements BeforeAllCallback, BeforeEachCallback, Af
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         return parameter.getParameter().getType() == KeplerTestCluster.class
+                || parameter.getParameter().getType() == S3Access.class
                 || parameter.isAnnotated(KeplerBucket.class)
                 || (isUnclaimedCluster(parameter) && annotated(context).isPresent());
     }
@@ -107,6 +108,9 @@ final class KeplerExtension implements BeforeAllCallback, BeforeEachCallback, Af
             return bucket(context, parameter, parameter.getType());
         }
         KeplerTestCluster cluster = cluster(context, parameter);
+        if (parameter.getType() == S3Access.class) {
+            return cluster.s3();
+        }
         return parameter.getType() == KeplerCluster.class ? cluster.cluster() : cluster;
     }
 
@@ -152,10 +156,13 @@ final class KeplerExtension implements BeforeAllCallback, BeforeEachCallback, Af
         ExtensionContext.Store store = owner.getStore(NAMESPACE);
         Started started = store.get(owner.getUniqueId(), Started.class);
         if (started == null) {
-            int nodes = findAnnotation(owner.getElement(), KeplerTest.class)
-                    .orElseThrow()
-                    .nodes();
-            started = new Started(call("the cluster of @KeplerTest", () -> KeplerTestCluster.start(nodes)));
+            KeplerTest wanted =
+                    findAnnotation(owner.getElement(), KeplerTest.class).orElseThrow();
+            started = new Started(call(
+                    "the cluster of @KeplerTest",
+                    () -> wanted.s3()
+                            ? KeplerTestCluster.startWithS3(wanted.nodes())
+                            : KeplerTestCluster.start(wanted.nodes())));
             store.put(owner.getUniqueId(), started);
         }
         return started.cluster;

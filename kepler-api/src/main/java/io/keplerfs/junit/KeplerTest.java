@@ -29,4 +29,10 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 public @interface KeplerTest {
     /** The number of nodes, 1 to {@value KeplerTestCluster#MAX_NODES}. */
     int nodes() default 3;
+
+    /**
+     * Whether the cluster also serves S3, on loopback. Parameters of the type {@link S3Access} then get its {@linkplain
+     * KeplerTestCluster#s3() endpoint and credentials}. The tests need {@code io.netty:netty-codec-http} for this.
+     */
+    boolean s3() default false;
 }

@@ -35,7 +35,9 @@ public final class KeplerTestCluster implements AutoCloseable {
 
     private final List<TestNode> nodes;
     private final Handles handles = new Handles();
-    private final KeplerCluster cluster = handles.cluster(() -> serving().cluster());
+    private final KeplerCluster cluster =
+            handles.cluster(() -> serving().current().cluster());
+    private final S3Ports s3Ports = new S3Ports();
     private final Recovery recovery;
 
     // Guarded by this.
@@ -84,6 +86,29 @@ public final class KeplerTestCluster implements AutoCloseable {
         }
     }
 
+    /**
+     * Starts a cluster that also serves {@linkplain #s3() S3}, on loopback.
+     *
+     * @throws IllegalStateException if {@code io.netty:netty-codec-http} is missing
+     */
+    public static KeplerTestCluster startWithS3(int nodes) throws IOException, InterruptedException {
+        return startWithS3(nodes, options -> {});
+    }
+
+    /** As {@link #startWithS3(int)}, with the options of {@link #start(int, Consumer)}. These must also leave the host and the S3 port alone. */
+    public static KeplerTestCluster startWithS3(int nodes, Consumer<KeplerOptions.Builder> options)
+            throws IOException, InterruptedException {
+        KeplerTestCluster cluster = start(nodes, options.andThen(S3Ports::turnOn));
+        try {
+            S3Ports.createKey(cluster.cluster);
+            cluster.s3Ports.open(cluster.nodes, cluster::serving, cluster.handles::takeLoss);
+            return cluster;
+        } catch (IOException | RuntimeException | Error failure) {
+            cluster.close();
+            throw failure;
+        }
+    }
+
     /** The number of nodes, stopped ones included. */
     public int size() {
         return nodes.size();
@@ -105,14 +130,33 @@ public final class KeplerTestCluster implements AutoCloseable {
         return cluster;
     }
 
+    /**
+     * Returns the S3 endpoint of the cluster. Each request goes to the node that {@link #cluster()} would take. While all nodes are
+     * stopped, its connection ends without an answer. The port stays the same until the cluster closes.
+     *
+     * @throws IllegalStateException if the cluster was started without S3
+     */
+    public S3Access s3() {
+        return s3Ports.ofCluster(nodes.get(0).options().s3().region());
+    }
+
+    /**
+     * Returns the S3 endpoint of one node, whose port also stays the same when the node is restarted or wiped. An isolated node answers
+     * with 503.
+     *
+     * @throws IllegalStateException if the cluster was started without S3
+     */
+    public S3Access s3(int number) {
+        return s3Ports.ofNode(number, numbered(number).options().s3().region());
+    }
+
     /** If no node is healthy, the call fails in the way of the node that is closest to it. */
-    private KeplerNode serving() {
+    private TestNode serving() {
         return nodes.stream()
                 .filter(node -> node.isConnected() && !node.isOutsider())
                 .findFirst()
                 .or(() -> nodes.stream().filter(TestNode::isRunning).findFirst())
-                .orElse(nodes.get(0))
-                .current();
+                .orElse(nodes.get(0));
     }
 
     /** Closes a node. It keeps its data. */
@@ -174,6 +218,9 @@ public final class KeplerTestCluster implements AutoCloseable {
      * Lets the next successful {@link Bucket#put} or {@link Bucket#putAsync} end with an {@link io.keplerfs.IndeterminateException}. The
      * file is written all the same. So a repetition with {@link io.keplerfs.PutOptions#retryOf} returns that version, and one without it
      * writes a second time. This holds for the buckets of {@link #cluster()} and of every {@link #node}.
+     *
+     * <p>If a PutObject, CopyObject or CompleteMultipartUpload of {@linkplain #s3() S3} succeeds first, its connection ends without the
+     * answer. Most S3 clients then repeat the request by themselves.
      */
     public void loseNextAnswer() {
         requireOpen();
@@ -278,5 +325,6 @@ public final class KeplerTestCluster implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         nodes.forEach(TestNode::stop);
+        s3Ports.close();
     }
 }

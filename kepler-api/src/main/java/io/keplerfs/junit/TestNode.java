@@ -6,8 +6,10 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
+import java.net.URI;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -48,6 +50,11 @@ final class TestNode {
     /** The node that runs, or that ran last. */
     KeplerNode current() {
         return Objects.requireNonNull(current, "the node was never started");
+    }
+
+    /** Empty while the node is stopped. The port changes with each start. */
+    Optional<URI> s3Uri() {
+        return running ? current().s3Uri() : Optional.empty();
     }
 
     KeplerOptions options() {

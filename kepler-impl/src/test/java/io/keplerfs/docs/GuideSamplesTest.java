@@ -46,6 +46,8 @@ class GuideSamplesTest {
             import java.util.*; import java.util.concurrent.*; import java.util.regex.*; import java.util.stream.*;
             import java.security.*; import java.nio.charset.StandardCharsets; import javax.crypto.*; import javax.crypto.spec.*;
             import javax.sql.DataSource; import org.junit.jupiter.api.Test; import org.springframework.context.annotation.Bean;
+            import org.junit.jupiter.api.BeforeAll; import org.springframework.boot.test.context.SpringBootTest;
+            import org.springframework.test.annotation.DirtiesContext; import org.springframework.test.context.*;
             """;
 
     /** What the text around a sample takes for granted. */
@@ -121,6 +123,9 @@ class GuideSamplesTest {
         String declared =
                 DECLARED.matcher(text).results().map(found -> found.group(1)).collect(Collectors.joining(" "));
         for (Matcher block = BLOCK.matcher(text); block.find(); ) {
+            if (block.group(1).contains("S3Client.builder()") && page.endsWith("junit.md")) {
+                continue; // SdkOnTestClusterTest runs it, in the module that has the AWS SDK
+            }
             String code =
                     "\n".repeat((int) text.substring(0, block.start(1)).lines().count())
                             + block.group(1).replace("{ ... }", "{}");
