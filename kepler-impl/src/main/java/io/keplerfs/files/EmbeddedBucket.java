@@ -52,6 +52,7 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
             if (!runsApplicationCode(options)
                     && services.writer.inline().fits(name, content.length, options)
                     && !Thread.currentThread().isInterrupted()) {
+                async.throwIfRefused(Demand.put(name, key, content.length, options));
                 return services.streams(async)
                         .onCaller(
                                 name + "/" + key, InputStream.nullInputStream(), options, putOf(key, content, options));

@@ -22,7 +22,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -37,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class OverloadFigures {
     private static final int THREADS = 10_000;
-    private static final int ROUNDS = Integer.getInteger("rounds", 3);
-    private static final int SECONDS = Integer.getInteger("seconds", 6);
+    private static final int ROUNDS = Integer.getInteger("rounds", 5);
+    private static final int SECONDS = Integer.getInteger("seconds", 4);
 
     /** What the threads do: put, stream or get. */
     private static final String CALL = System.getProperty("call", "put");
@@ -63,7 +62,8 @@ class OverloadFigures {
                 .build())) {
             files = node.cluster().createBucket("files");
             files.put("read", content);
-            measure(128, 0, 2 * SECONDS);
+            // The compilers need this long for all paths, and would otherwise favour whatever is measured last.
+            measure(THREADS, 10 * measure(128, 0, 5 * SECONDS).completed(), 5 * SECONDS);
             double[] best = new double[ROUNDS];
             double[] waiting = new double[ROUNDS];
             double[] tenfold = new double[ROUNDS];
@@ -72,11 +72,7 @@ class OverloadFigures {
                         measure(64, 0, SECONDS).completed(),
                         measure(256, 0, SECONDS).completed());
                 waiting[i] = measure(THREADS, 0, SECONDS).completed();
-                double load = 10 * best[i];
-                // Each refusal records the stack of its caller, and that of a JUnit test is deep.
-                FutureTask<Rates> flooding = new FutureTask<>(() -> measure(THREADS, load, 2 * SECONDS));
-                new Thread(flooding).start();
-                Rates flood = flooding.get();
+                Rates flood = measure(THREADS, 10 * best[i], 2 * SECONDS);
                 tenfold[i] = flood.completed();
                 System.out.printf(
                         "best %.0f/s | %d threads %.0f/s | with %.0f/s offered %.0f/s%n",

@@ -153,8 +153,15 @@ public record AsyncCalls(
         return refusalOf(demand).map(CompletableFuture::<T>failedFuture).orElseGet(call);
     }
 
-    /** Why the node refuses this call before it looks at its arguments. */
-    public Optional<? extends KeplerException> refusalOf(Demand demand) {
+    /** For a blocking call that takes its turn later. During a flood it fails here, where that costs least. */
+    public void throwIfRefused(Demand demand) throws KeplerException {
+        Optional<? extends KeplerException> refused = refusalOf(demand);
+        if (refused.isPresent()) {
+            throw (KeplerException) refused.get().fillInStackTrace();
+        }
+    }
+
+    private Optional<? extends KeplerException> refusalOf(Demand demand) {
         return running.budget().calls().refusesAtOnce(loop, demand)
                 ? Optional.of(running.watchedRefusal(demand))
                 : running.refusal();

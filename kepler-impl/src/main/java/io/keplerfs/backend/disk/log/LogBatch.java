@@ -8,8 +8,11 @@ import java.util.Optional;
 
 /** Collects the entries of the group that is being written. Guarded by the lock of the {@link io.keplerfs.backend.disk.WriteConnection}. */
 public final class LogBatch {
-    /** A buffer that has grown beyond this is replaced after its group. Some thirty inline files of 64 KiB fit into it. */
+    /** A buffer that has grown beyond this is replaced when the load is over. Some thirty inline files of 64 KiB fit into it. */
     private static final int KEPT_BYTES = 2 << 20;
+
+    /** The load is over after so many groups that needed no larger buffer. Each new one can start a cycle of the garbage collector. */
+    private static final int QUIET_GROUPS = 16;
 
     private static final byte[] NO_VALUE = new byte[0];
 
@@ -19,12 +22,15 @@ public final class LogBatch {
     private ByteBuffer bytes = ByteBuffer.allocate(0);
     private long start = Long.MAX_VALUE;
     private long changedRows;
+    private int quietGroups;
 
     /** Begins a group at this position of the log. */
     public void begin(long position) {
         start = position;
         changedRows = 0;
-        bytes = bytes.capacity() > KEPT_BYTES ? ByteBuffer.allocate(KEPT_BYTES) : bytes.clear();
+        quietGroups = size() > KEPT_BYTES ? 0 : Math.min(QUIET_GROUPS, quietGroups + 1);
+        int kept = quietGroups < QUIET_GROUPS ? 4 * KEPT_BYTES : KEPT_BYTES;
+        bytes = bytes.capacity() > kept ? ByteBuffer.allocate(KEPT_BYTES) : bytes.clear();
     }
 
     public int size() {
