@@ -102,6 +102,20 @@ class RegisterSimulationTest {
         assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
+    @Test
+    void aDeltaOnAnotherBaseIsFound() {
+        String bug = "DELTA_ON_ANY_BASE";
+        long found = Patch.named(bug)
+                .plant()
+                .call(() -> Seeds.hunt(
+                        bug,
+                        16,
+                        SEEDS_TO_FIND_A_BUG,
+                        seed -> RegisterSimulation.crowded(seed, false).run()));
+
+        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
+    }
+
     @ParameterizedTest
     @CsvSource({"ACK_BEFORE_DURABLE, 4", "PROMISE_DROPPED, 0", "MEMORY_DROPPED, 12"})
     void aBugOfTheDisksIsFound(DiskBug bug, long knownSeed) {

@@ -1,5 +1,6 @@
 package io.keplerfs.sim;
 
+import com.google.common.primitives.Bytes;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Patience;
@@ -85,7 +86,7 @@ final class SimClient {
         return this;
     }
 
-    /** Gives every id a time, so that writes can share an accept. Some give way to a rival, and some build on their node's own promise. */
+    /** Gives every id a time, so that writes can share an accept. Some give way to a rival, and some build on their node's own promise and send deltas. */
     SimClient crowding() {
         crowds = true;
         return this;
@@ -220,6 +221,11 @@ final class SimClient {
             public boolean isLikelyToWrite() {
                 return change.needsCurrent();
             }
+
+            @Override
+            public boolean keepsMostBytes() {
+                return change.needsCurrent();
+            }
         };
     }
 
@@ -241,8 +247,8 @@ final class SimClient {
     }
 
     private ChangeFunction change(Call call) {
-        ChangeFunction.Write write =
-                new ChangeFunction.Write(call.id.toString().getBytes(StandardCharsets.US_ASCII), false);
+        String payload = call.id.toString().repeat(crowds ? 20 : 1);
+        ChangeFunction.Write write = new ChangeFunction.Write(payload.getBytes(StandardCharsets.US_ASCII), false);
         return switch (call.kind) {
             case PUT -> ChangeFunction.overwriteWith(write.payload());
             case ERASE -> ChangeFunction.toTombstone(new byte[0]);
@@ -253,7 +259,10 @@ final class SimClient {
                         ? new ChangeFunction.Write(write.payload(), false, call.token)
                         : new ChangeFunction.Refuse("token " + current.fence() + " is higher");
             case CREATE -> current -> current.absent() ? write : new ChangeFunction.Refuse("is there");
-            case BUILD, GET -> current -> write;
+            case BUILD, GET ->
+                current -> crowds
+                        ? new ChangeFunction.Write(Bytes.concat(write.payload(), current.payload()), false)
+                        : write;
         };
     }
 

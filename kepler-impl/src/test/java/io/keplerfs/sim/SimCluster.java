@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
@@ -40,15 +41,28 @@ final class SimCluster {
         this(List.of(id(1), id(2), id(3)), List.of(id(2), id(3), id(4)), bugs, skewsMillis);
     }
 
+    SimCluster(FormatLevel level) {
+        this(new SimOwnership.Script(
+                KEY, List.of(id(1), id(2), id(3)), List.of(id(2), id(3), id(4)), PlantedBugs.NONE, level));
+    }
+
     /** With other owners before and after the move. */
     SimCluster(List<NodeId> before, List<NodeId> after, PlantedBugs bugs, long... skewsMillis) {
+        this(new SimOwnership.Script(KEY, before, after, bugs), skewsMillis);
+    }
+
+    private SimCluster(SimOwnership.Script script, long... skewsMillis) {
         List<NodeId> ids = IntStream.rangeClosed(1, 5).mapToObj(SimCluster::id).toList();
-        SimOwnership.Script script = new SimOwnership.Script(KEY, before, after, bugs);
+
         SimNode.World world = new SimNode.World(loop, network, script, Duration.ofMillis(500));
         for (NodeId id : ids) {
             int i = nodes.size();
             long skew = i < skewsMillis.length ? skewsMillis[i] : 0;
-            nodes.add(new SimNode(world, id, skew, new SimStore(loop, id, 100_000, bugs.disk(), row -> {})));
+            nodes.add(new SimNode(
+                    world,
+                    id,
+                    skew,
+                    new SimStore(loop, id, 100_000, script.bugs().disk(), row -> {})));
         }
         pass(Duration.ofMillis(10));
     }

@@ -62,6 +62,7 @@ public final class SimNetwork {
     private final Map<NodeId, Port> ports = new HashMap<>();
     private final Set<Link> cut = new HashSet<>();
     private final Map<MessageKind, Long> bytes = new EnumMap<>(MessageKind.class);
+    private long bytesBetweenNodes;
     private Weather weather;
     private Courier courier = (from, to, kind) -> 0;
 
@@ -82,6 +83,11 @@ public final class SimNetwork {
     /** Returns the size of all requests of this kind that have arrived, and of their answers. */
     public long bytes(MessageKind kind) {
         return bytes.getOrDefault(kind, 0L);
+    }
+
+    /** Returns the size of all requests and answers with their bodies, but for those of a node to itself. */
+    public long bytesBetweenNodes() {
+        return bytesBetweenNodes;
     }
 
     /** Attaches a node after a start. It replaces the run before. */
@@ -203,6 +209,7 @@ public final class SimNetwork {
             MessageKind kind = kind(head);
             note(caller.id, " > ", id, kind, head);
             bytes.merge(kind, (long) head.remaining(), Long::sum);
+            bytesBetweenNodes += caller.id.equals(id) ? 0 : head.remaining() + body.remaining();
             WireReader reader = new WireReader(head);
             reader.u8();
             Server server = Objects.requireNonNull(servers.get(kind), () -> "node " + id + " serves no " + kind);
@@ -217,6 +224,9 @@ public final class SimNetwork {
                     }
                     ByteBuffer back = copy(response.head());
                     bytes.merge(kind, (long) back.remaining(), Long::sum);
+                    bytesBetweenNodes += caller.id.equals(id)
+                            ? 0
+                            : back.remaining() + response.body().remaining();
                     send(() -> {
                         note(caller.id, " < ", id, kind, back);
                         answer.complete(lend(copy(back), response));

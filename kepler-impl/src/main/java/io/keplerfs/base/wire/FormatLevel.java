@@ -40,6 +40,7 @@ public enum FormatLevel {
      *   <li>format 4 of the payload of a file, which tells since when its newest version is the newest
      *   <li>the index of a backup, and its note in the state of a follower. A mirror of ded580ac would let it go out of date
      *   <li>the weight 0 in gossip, for members that own no data. ded580ac drops each packet that names one
+     *   <li>a delta in place of the value in {@code ACCEPT}, and the answer that an owner lacks its base
      * </ul>
      */
     THREE(3);

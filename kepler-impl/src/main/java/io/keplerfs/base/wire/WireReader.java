@@ -78,6 +78,15 @@ public final class WireReader {
         return raw(uint());
     }
 
+    /** As {@link #bytes}, without a copy. The result is valid for as long as the bytes of this reader are. */
+    public ByteBuffer view() {
+        int length = uint();
+        need(length);
+        ByteBuffer view = bytes.slice(bytes.position(), length);
+        bytes.position(bytes.position() + length);
+        return view;
+    }
+
     public byte[] raw(int length) {
         need(length);
         byte[] value = new byte[length];

@@ -76,6 +76,14 @@ public final class WireWriter {
         return raw(value);
     }
 
+    /** Writes the bytes between position and limit. The position does not move. */
+    public WireWriter bytes(ByteBuffer value) {
+        uint(value.remaining()).room(value.remaining());
+        value.get(value.position(), bytes, size, value.remaining());
+        size += value.remaining();
+        return this;
+    }
+
     /** Writes the bytes without their length, which the reader must know. */
     public WireWriter raw(byte[] value) {
         room(value.length);

@@ -4,12 +4,14 @@ import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Found;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.RegisterAnswer.Refused;
+import io.keplerfs.cluster.register.value.Delta;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * Answers the messages of Paxos for one register (CASPaxos). Each method is a function from a row to a row, without
@@ -96,6 +98,18 @@ public final class Acceptor {
                 || (row.accepted().compareTo(base) <= 0
                         && history.fence() <= value.fence()
                         && !history.remembers(value.id()));
+    }
+
+    /** Makes the value of a delta. A ballot has only one value, and the checksum finds a base that was damaged on either side. */
+    static Optional<byte[]> expand(RegisterRow row, Ballot base, byte[] delta) {
+        return row.accepted().equals(base) ? Delta.apply(delta, row.value()) : Optional.empty();
+    }
+
+    /** Answers a delta that this owner cannot expand. It asks for the whole value, unless it would refuse that for a newer one. */
+    static Step lackBase(RegisterRow row, Ballot ballot, Optional<Ballot> onlyOn) {
+        boolean hasNewer = row.accepted().compareTo(onlyOn.orElse(ballot)) > 0
+                && !row.accepted().equals(ballot);
+        return hasNewer ? refuse(row) : Step.none(row, new RegisterAnswer.LacksBase());
     }
 
     static Found query(RegisterRow row, boolean withValue) {

@@ -77,6 +77,8 @@ public record AcceptorServer(
     private CompletableFuture<RegisterAnswer> answer(RegisterRequest request) {
         if (request instanceof Prepare prepare) {
             return change(request, prepare.key(), row -> Acceptor.prepare(row, prepare.ballot(), prepare.write()));
+        } else if (request instanceof Accept accept && accept.deltaOf().isPresent()) {
+            return change(request, accept.key(), row -> acceptDelta(row, accept));
         } else if (request instanceof Accept accept) {
             RegisterValue value = RegisterValue.decodeListed(accept.value());
             return change(request, accept.key(), row -> acceptIfRoom(row, accept, value));
@@ -116,6 +118,16 @@ public record AcceptorServer(
             }
             return new Stamped(rows, Optional.of(reached), isRestored);
         }));
+    }
+
+    private Acceptor.Step acceptDelta(RegisterRow row, Accept delta) {
+        Optional<byte[]> whole = Acceptor.expand(row, delta.deltaOf().orElseThrow(), delta.value());
+        try {
+            return whole.map(value -> acceptIfRoom(row, delta.asWhole(value), RegisterValue.decodeListed(value)))
+                    .orElseGet(() -> Acceptor.lackBase(row, delta.ballot(), delta.base()));
+        } catch (MalformedMessageException malformed) {
+            return Acceptor.Step.none(row, new Unfit("malformed value of a delta: " + malformed.getMessage()));
+        }
     }
 
     /**

@@ -16,6 +16,8 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,17 @@ final class OwnPromise {
         return (owners.size() == 1 || owners.size() == 3)
                 && owners.contains(acceptors.self())
                 && Iterables.all(owners, acceptors::reachable);
+    }
+
+    /** Tells whether this node has accepted a ballot above this one. A slow disk counts as no. */
+    static void hasNewer(AcceptorClient acceptors, Query query, Ballot known, long deadline, Consumer<Boolean> action) {
+        CompletableFuture<Boolean> newer = new CompletableFuture<>();
+        Loop.Timer slow = acceptors.loop().schedule(LONGEST_WAIT, () -> newer.complete(false));
+        acceptors.ask(acceptors.self(), query.encode(), deadline, (answer, failure) -> {
+            slow.cancel();
+            newer.complete(answer instanceof Found found && found.accepted().compareTo(known) > 0);
+        });
+        newer.thenAccept(action);
     }
 
     /**
@@ -103,27 +116,29 @@ final class OwnPromise {
         }
     }
 
-    /** Sends an accept of the write. It is an ordinary one unless it was built on this node's promise alone. */
-    void accept(Accept accept, Round round) {
-        if (base == null || !accept.ballot().equals(prepare.ballot())) {
-            acceptors.askAll(accept, deadline, round);
-        } else if (others.isEmpty()) {
-            acceptors.askAll(accept.onlyOn(base), deadline, round);
-        } else {
-            Message message = accept.onlyOn(base).encode();
-            others.forEach(owner -> acceptors.ask(owner, message, deadline, (answer, failure) -> {
-                round.add(owner, answer, failure);
-                afterAnswer(accept, round, answer);
-            }));
+    /** Adds the condition under which an owner takes an accept that was built on this node's promise alone. */
+    Accept guarded(Accept accept) {
+        return base != null && accept.ballot().equals(prepare.ballot()) ? accept.onlyOn(base) : accept;
+    }
+
+    /** Sends an accept with that condition. */
+    void accept(AcceptSender sender, Round round) {
+        if (others.isEmpty()) {
+            sender.sendToAll(round);
+            return;
         }
+        others.forEach(owner -> sender.send(owner, (answer, failure) -> {
+            round.add(owner, answer, failure);
+            afterAnswer(sender, round, answer);
+        }));
     }
 
     /** This node may be behind, and its own promise is no majority. So it accepts only after another owner has. */
-    private void afterAnswer(Accept accept, Round round, @Nullable RegisterAnswer answer) {
+    private void afterAnswer(AcceptSender sender, Round round, @Nullable RegisterAnswer answer) {
         NodeId self = acceptors.self();
         if (ownAcceptIsOpen && answer instanceof Accepted) {
             ownAcceptIsOpen = false;
-            acceptors.ask(self, accept.encode(), deadline, (own, failure) -> round.add(self, own, failure));
+            sender.send(self, (own, failure) -> round.add(self, own, failure));
         } else if (ownAcceptIsOpen
                 && (answer instanceof Refused || round.waiting().size() == 1)) {
             ownAcceptIsOpen = false;

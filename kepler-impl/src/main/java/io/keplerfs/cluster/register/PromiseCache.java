@@ -27,17 +27,18 @@ final class PromiseCache {
      * A promised ballot.
      *
      * @param value the value that every owner of the majority had accepted when it promised
+     * @param accepted the ballot of that value
      * @param made when the promise was cached, on the nanosecond clock of the loop
      */
-    record Promise(OwnerSets ownerSets, Ballot ballot, RegisterValue value, long made) {}
+    record Promise(OwnerSets ownerSets, Ballot ballot, RegisterValue value, Ballot accepted, long made) {}
 
     private final Map<RegisterKey, Promise> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
 
-    void put(RegisterKey key, OwnerSets ownerSets, Ballot ballot, RegisterValue value, long now) {
+    void put(RegisterKey key, Promise promise) {
         remove(key);
-        entries.put(key, new Promise(ownerSets, ballot, value, now));
-        bytes += value.payload().length;
+        entries.put(key, promise);
+        bytes += promise.value().payload().length;
         while (entries.size() > MAX_ENTRIES || bytes > MAX_BYTES) {
             remove(entries.keySet().iterator().next());
         }

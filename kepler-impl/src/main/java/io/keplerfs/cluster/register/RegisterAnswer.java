@@ -23,6 +23,7 @@ import java.util.Optional;
  * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
  * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
  * 9 stamped    list of (register, ballot accepted, long stamp)
+ * 11 lacks the base of a delta, from level 3 on
  * </pre>
  */
 sealed interface RegisterAnswer {
@@ -47,6 +48,7 @@ sealed interface RegisterAnswer {
             case 8 -> new Rows(in.bool(), in.list(Row::read));
             case 9 -> new Stamped(Stamped.readRows(in));
             case 10 -> new Stamped(Stamped.readRows(in), Optional.of(Run.Mark.read(in)), in.bool());
+            case 11 -> new LacksBase();
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
         in.end();
@@ -104,6 +106,19 @@ sealed interface RegisterAnswer {
         @Override
         public String why() {
             return "has promised or accepted the newer ballot " + newer;
+        }
+    }
+
+    /** The owner cannot make the value from its delta, and needs the whole one. */
+    record LacksBase() implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(11);
+        }
+
+        @Override
+        public String why() {
+            return "lacks the value on which the write was built";
         }
     }
 

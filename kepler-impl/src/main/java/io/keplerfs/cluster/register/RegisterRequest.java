@@ -22,7 +22,8 @@ import java.util.Optional;
  * kind        u8, {@link MessageKind}
  * stage       long, ownership stage of the proposer, ignored for registers that decide views
  * PREPARE     register key, ballot, uuid write
- * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base, from level 2 on ]
+ * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base, from level 2 on,
+ *             [ bool only on that base, from level 3 on: the value is a delta against the base ] ]
  * QUERY       register key, bool with value, [ bool only its summary, from level 2 on ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
  *             list of text key, [ bool only visible, from level 2 on ]
@@ -47,14 +48,7 @@ sealed interface RegisterRequest {
         long stage = in.int64();
         RegisterRequest request = switch (kind) {
             case PREPARE -> new Prepare(stage, in.register(), in.ballot(), in.version());
-            case ACCEPT ->
-                new Accept(
-                        stage,
-                        in.register(),
-                        in.ballot(),
-                        in.bytes(),
-                        in.ballot(),
-                        in.remaining() > 0 ? Optional.of(in.ballot()) : Optional.empty());
+            case ACCEPT -> Accept.read(stage, in);
             case QUERY -> new Query(stage, in.register(), in.bool(), in.remaining() > 0 && in.bool());
             case LIST ->
                 new ListKeys(
@@ -94,15 +88,44 @@ sealed interface RegisterRequest {
      * @param value {@link io.keplerfs.cluster.register.value.RegisterValue#encode}
      * @param next ballot to promise at the same time, above {@code ballot}. Zero for none
      * @param base present if only the proposer's own node has promised the ballot: the one that it had accepted
+     * @param deltaOf present if {@code value} is a {@link io.keplerfs.cluster.register.value.Delta} against the value of this ballot
      */
-    record Accept(long stage, RegisterKey key, Ballot ballot, byte[] value, Ballot next, Optional<Ballot> base)
+    record Accept(
+            long stage,
+            RegisterKey key,
+            Ballot ballot,
+            byte[] value,
+            Ballot next,
+            Optional<Ballot> base,
+            Optional<Ballot> deltaOf)
             implements RegisterRequest {
         Accept(long stage, RegisterKey key, Ballot ballot, byte[] value, Ballot next) {
-            this(stage, key, ballot, value, next, Optional.empty());
+            this(stage, key, ballot, value, next, Optional.empty(), Optional.empty());
+        }
+
+        private static Accept read(long stage, WireReader in) {
+            Accept plain = new Accept(stage, in.register(), in.ballot(), in.bytes(), in.ballot());
+            if (in.remaining() == 0) {
+                return plain;
+            }
+            Ballot base = in.ballot();
+            if (in.remaining() == 0) {
+                return plain.onlyOn(base);
+            }
+            return (in.bool() ? plain.onlyOn(base) : plain).asDelta(plain.value, base);
         }
 
         Accept onlyOn(Ballot accepted) {
-            return new Accept(stage, key, ballot, value, next, Optional.of(accepted));
+            return new Accept(stage, key, ballot, value, next, Optional.of(accepted), deltaOf);
+        }
+
+        Accept asDelta(byte[] delta, Ballot against) {
+            assert base.orElse(against).equals(against) : "the message has one ballot for both";
+            return new Accept(stage, key, ballot, delta, next, base, Optional.of(against));
+        }
+
+        Accept asWhole(byte[] whole) {
+            return new Accept(stage, key, ballot, whole, next, base, Optional.empty());
         }
 
         public Accept {
@@ -119,8 +142,8 @@ sealed interface RegisterRequest {
                     .ballot(ballot)
                     .bytes(value)
                     .ballot(next);
-            base.ifPresent(out::ballot);
-            return out;
+            deltaOf.or(() -> base).ifPresent(out::ballot);
+            return deltaOf.isPresent() ? out.bool(base.isPresent()) : out;
         }
     }
 

@@ -6,6 +6,7 @@ import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.RegisterRequest.Accept;
 import io.keplerfs.cluster.register.RegisterRequest.Prepare;
+import io.keplerfs.cluster.register.RegisterRequest.Query;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
@@ -174,7 +175,12 @@ final class RegisterWrite {
     private void acceptWithoutPrepare(OwnerSets ownerSets, Ballot ballot) {
         Change change = apply(RegisterValue.NONE, ballot);
         if (change.decision() instanceof ChangeFunction.Write write) {
-            send(ownerSets, ballot, successor(change.base(), ballot, write), lost -> retryNow(lost.toString()));
+            send(
+                    ownerSets,
+                    ballot,
+                    successor(change.base(), ballot, write),
+                    Optional.empty(),
+                    lost -> retryNow(lost.toString()));
         } else {
             prepare(ownerSets, ballot);
         }
@@ -219,8 +225,36 @@ final class RegisterWrite {
             return false;
         }
         Ballot ballot = promise.get().ballot();
-        send(ownerSets, ballot, successor(current, ballot, write), lost -> retryNow(lost.toString()));
+        Ballot accepted = promise.get().accepted();
+        Runnable accept = () -> send(
+                ownerSets,
+                ballot,
+                successor(current, ballot, write),
+                deltaBase(accepted, current),
+                lost -> retryNow(lost.toString()));
+        if (sendsDelta(ownerSets) && OwnPromise.isEnough(acceptors, ownerSets)) {
+            // A refused accept would cost two more rounds, whose promises bring the whole value.
+            Query own = new Query(ownerSets.stage(), task.key(), false);
+            OwnPromise.hasNewer(
+                    acceptors,
+                    own,
+                    accepted,
+                    task.deadline(),
+                    isOutdated -> failOnException(isOutdated ? this::attempt : accept));
+        } else {
+            accept.run();
+        }
         return true;
+    }
+
+    private boolean sendsDelta(OwnerSets ownerSets) {
+        return task.change().keepsMostBytes()
+                && level().has(FormatLevel.THREE)
+                && !ownerSets.isMajority(acceptors.self()::equals);
+    }
+
+    private static Optional<AcceptSender.Base> deltaBase(Ballot accepted, RegisterValue value) {
+        return Optional.of(new AcceptSender.Base(accepted, value.payload()));
     }
 
     private void prepare(OwnerSets ownerSets, Ballot ballot) {
@@ -249,7 +283,12 @@ final class RegisterWrite {
             Change change = apply(current, ballot);
             if (current.time() < ballot.time() && change.decision() instanceof ChangeFunction.Write write) {
                 hurried = true;
-                send(ownerSets, ballot, successor(change.base(), ballot, write), lost -> retryNow(lost.toString()));
+                send(
+                        ownerSets,
+                        ballot,
+                        successor(change.base(), ballot, write),
+                        deltaBase(promise.accepted(), current),
+                        lost -> retryNow(lost.toString()));
             }
         });
         return hurried || result.isDone();
@@ -351,7 +390,12 @@ final class RegisterWrite {
             clock.observe(current.time());
             retryNow("another node wrote a version in the same tick");
         } else if (decision instanceof ChangeFunction.Write write) {
-            send(round.ownerSets(), ballot, successor(change.base(), ballot, write), this::retryLater);
+            send(
+                    round.ownerSets(),
+                    ballot,
+                    successor(change.base(), ballot, write),
+                    deltaBase(Promises.of(round).newest(), current),
+                    this::retryLater);
         } else if (decision instanceof ChangeFunction.Decline decline) {
             ChangeResult refused = decline.resultOn(current);
             if (certain) {
@@ -373,10 +417,15 @@ final class RegisterWrite {
     }
 
     /** Asks for the caller after the ballot was made. So the ballot is older than all that a caller writes after it has given up. */
-    private void send(OwnerSets ownerSets, Ballot ballot, RegisterValue value, Consumer<Round> lost) {
+    private void send(
+            OwnerSets ownerSets,
+            Ballot ballot,
+            RegisterValue value,
+            Optional<AcceptSender.Base> base,
+            Consumer<Round> lost) {
         Consumer<Boolean> next = waits -> {
             if (waits) {
-                sendNow(ownerSets, ballot, value, lost);
+                sendNow(ownerSets, ballot, value, base.filter(known -> sendsDelta(ownerSets)), lost);
             } else {
                 fail(Patience.IS_OVER);
             }
@@ -390,18 +439,26 @@ final class RegisterWrite {
     }
 
     /** Sends the write itself. From now on an owner may have it. */
-    private void sendNow(OwnerSets ownerSets, Ballot ballot, RegisterValue value, Consumer<Round> lost) {
+    private void sendNow(
+            OwnerSets ownerSets,
+            Ballot ballot,
+            RegisterValue value,
+            Optional<AcceptSender.Base> base,
+            Consumer<Round> lost) {
         sentIn = ownerSets.cluster();
         sends++;
         Ballot next = nextBallotToPromise(ballot);
         Consumer<Round> won = round -> {
             if (!next.isZero()) {
                 promiseCache.put(
-                        task.key(), ownerSets, next, value, acceptors.loop().nanoTime());
+                        task.key(),
+                        new PromiseCache.Promise(
+                                ownerSets, next, value, ballot, acceptors.loop().nanoTime()));
             }
             done(value, ballot, round, false);
         };
-        sent.put(accept(ownerSets, ballot, next, value, task.requireAll(), won, lost), ballot);
+        Accept request = new Accept(ownerSets.stage(), task.key(), ballot, value.encode(), next);
+        sent.put(accept(ownerSets, request, base, task.requireAll(), won, lost), ballot);
     }
 
     /**
@@ -421,26 +478,28 @@ final class RegisterWrite {
 
     /** Writes the current value again under the new ballot, so that it is certainly chosen. */
     private void acceptAgain(Round promised, Ballot ballot, RegisterValue current, boolean byAll, Consumer<Round> won) {
-        accept(promised.ownerSets(), ballot, Ballot.ZERO, current, byAll, won, this::retryLater);
+        Accept request = new Accept(promised.ownerSets().stage(), task.key(), ballot, current.encode(), Ballot.ZERO);
+        accept(promised.ownerSets(), request, Optional.empty(), byAll, won, this::retryLater);
     }
 
     private Round accept(
             OwnerSets ownerSets,
-            Ballot ballot,
-            Ballot next,
-            RegisterValue value,
+            Accept accept,
+            Optional<AcceptSender.Base> base,
             boolean byAll,
             Consumer<Round> won,
             Consumer<Round> lost) {
+        Accept request = ownPromise == null ? accept : ownPromise.guarded(accept);
+        AcceptSender sender = new AcceptSender(acceptors, request, base, task.deadline());
         Round round = newRound(ownerSets, Accepted.class, byAll ? Round::isComplete : Round::won, decided -> {
+            sender.end();
             boolean isWon = byAll ? decided.unacked().isEmpty() : decided.won();
             (isWon ? won : lost).accept(decided);
         });
-        Accept request = new Accept(ownerSets.stage(), task.key(), ballot, value.encode(), next);
-        if (ownPromise == null) {
-            acceptors.askAll(request, task.deadline(), round);
+        if (ownPromise != null && request.base().isPresent()) {
+            ownPromise.accept(sender, round);
         } else {
-            ownPromise.accept(request, round);
+            sender.sendToAll(round);
         }
         return round;
     }

@@ -5,7 +5,8 @@
  * <pre>
  * proposer (any node):   Registers → RegisterWrite (AtMostOnce), RegisterRead, Listing → AcceptorClient → owners
  *                          WriteQueues (turns of one key) → WriteTask, WriteRoute (lets another node take over)
- *                          HybridClock (makes ballots), PromiseCache, OwnPromise (save a round trip), Round (counts answers)
+ *                          HybridClock (makes ballots), PromiseCache, OwnPromise (save a round trip), Round (counts answers),
+ *                          AcceptSender (sends a value or its delta)
  *                          ChangeScan → ChangeBatch, ChangeCursor (what has changed in a bucket)
  * owner:                 AcceptorServer → Acceptor (rules) → Store
  *                          OwnershipStageGate (refuses old stages), BallotFloor, WriteHistory, LocalListing

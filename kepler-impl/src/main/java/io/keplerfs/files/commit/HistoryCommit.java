@@ -114,7 +114,13 @@ final class HistoryCommit implements ChangeFunction {
 
     @Override
     public boolean isLikelyToWrite() {
-        return edit.isLikelyToWrite();
+        // Promises of other owners would bring all older versions.
+        return edit.isLikelyToWrite() || (keepsMostBytes() && writer.level.get().has(FormatLevel.THREE));
+    }
+
+    @Override
+    public boolean keepsMostBytes() {
+        return edit.keepsOlderVersions();
     }
 
     @Override

@@ -52,6 +52,11 @@ public interface HistoryEdit {
         return false;
     }
 
+    /** Whether the edit expects older versions, which stay as they are. A wrong answer costs only time. */
+    default boolean keepsOlderVersions() {
+        return true;
+    }
+
     /** The fencing token of the writer. */
     default OptionalLong token() {
         return OptionalLong.empty();

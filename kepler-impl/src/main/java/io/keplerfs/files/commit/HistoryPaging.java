@@ -25,6 +25,9 @@ public record HistoryPaging(History history) {
     /** Each change writes the whole register. So a put moves older versions into pages when they have more bytes than this. */
     static final int MOST_OLDER_BYTES = 64 << 10;
 
+    /** Above this, every put moves them. */
+    static final int OVERDUE_BYTES = MOST_OLDER_BYTES * 3 / 2;
+
     /** The most recent versions are the ones that are read and removed most often, so they stay in the register. */
     private static final int RECENT_BYTES = 4 << 10;
 
@@ -39,6 +42,16 @@ public record HistoryPaging(History history) {
     /** Whether the versions that are in no page make a put too expensive. */
     boolean isCrowded() {
         return bytesOf(1, history.items().size()) > MOST_OLDER_BYTES;
+    }
+
+    /**
+     * Whether the put that added the newest version should move older ones into pages. That falls to the put that crosses the limit.
+     * Puts through other nodes meanwhile would send the same versions again, so they step in only when the first seems to have failed.
+     */
+    boolean isDueAfterPut() {
+        int size = history.items().size();
+        int older = bytesOf(1, size);
+        return older > MOST_OLDER_BYTES && (older > OVERDUE_BYTES || older - bytesOf(1, 2) <= MOST_OLDER_BYTES);
     }
 
     /** Whether the key takes no further version. */

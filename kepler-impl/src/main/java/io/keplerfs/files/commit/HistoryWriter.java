@@ -29,6 +29,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -93,17 +94,22 @@ public final class HistoryWriter {
                 terms.timeout(),
                 commit::run,
                 result -> result instanceof ChangeResult.Done done
-                        ? trim(edit.key, done.value(), terms.timeout())
+                        ? trimIf(HistoryPaging::isDueAfterPut, edit.key, done.value(), terms.timeout())
                         : completedFuture(null));
     }
 
     /** Moves older versions into pages if the register has too many. Never fails. */
     public CompletableFuture<Void> trim(RegisterKey key, RegisterValue value, Duration timeout) {
+        return trimIf(HistoryPaging::isCrowded, key, value, timeout);
+    }
+
+    private CompletableFuture<Void> trimIf(
+            Predicate<HistoryPaging> isDue, RegisterKey key, RegisterValue value, Duration timeout) {
         if (value.absent() || value.payload().length <= HistoryPaging.MOST_OLDER_BYTES) {
             return completedFuture(null);
         }
         History history = History.of(value);
-        return new HistoryPaging(history).isCrowded() ? close(key, history, timeout) : completedFuture(null);
+        return isDue.test(new HistoryPaging(history)) ? close(key, history, timeout) : completedFuture(null);
     }
 
     /** Moves all versions into pages, but for the recent ones. Stops if another writer changes them. Never fails. */

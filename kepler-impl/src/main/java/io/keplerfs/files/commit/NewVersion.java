@@ -75,6 +75,11 @@ final class NewVersion implements HistoryEdit {
         return isDelete() && condition.isNone();
     }
 
+    @Override
+    public boolean keepsOlderVersions() {
+        return buckets.known(key.bucket()).keepsVersions();
+    }
+
     /** A request can arrive so long after its repetition that its version is in a page by then. */
     @Override
     public List<VersionId> targets(History history) {

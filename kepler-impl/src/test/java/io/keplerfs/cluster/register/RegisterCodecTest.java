@@ -35,6 +35,10 @@ class RegisterCodecTest {
             new RegisterRequest.Prepare(6, KEY, BALLOT, ID),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, new Ballot(BALLOT.time() + 1, BALLOT.node())),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO).onlyOn(Ballot.ZERO),
+            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO).asDelta(BYTES, BALLOT),
+            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO)
+                    .onlyOn(BALLOT)
+                    .asDelta(BYTES, BALLOT),
             new RegisterRequest.Query(6, KEY, true),
             new RegisterRequest.Query(6, KEY, true, true),
             new RegisterRequest.StampedAfter(6, "photos", 99, Optional.empty(), 0),
@@ -49,6 +53,7 @@ class RegisterCodecTest {
             new RegisterAnswer.Promised(BALLOT, true, BYTES, true, 9, 41),
             new RegisterAnswer.Accepted(),
             new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
+            new RegisterAnswer.LacksBase(),
             new RegisterAnswer.Stale(4),
             new RegisterAnswer.Behind(4),
             new RegisterAnswer.Unfit("why"),

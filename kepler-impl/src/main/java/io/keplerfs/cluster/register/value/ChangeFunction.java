@@ -23,6 +23,11 @@ public interface ChangeFunction {
         return false;
     }
 
+    /** Whether the new payload repeats much of the current one. From format level 3 on, owners then get only a {@link Delta}. */
+    default boolean keepsMostBytes() {
+        return false;
+    }
+
     /** Writes the payload over any value. */
     static ChangeFunction overwriteWith(byte[] payload) {
         return always(new Write(payload, false));

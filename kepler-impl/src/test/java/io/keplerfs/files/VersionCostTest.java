@@ -1,0 +1,69 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.cluster.rpc.MessageKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** Counts what a new version of 4 KiB sends. Its bytes are notes, because these nodes keep only tiny files in their manifests. */
+class VersionCostTest {
+    private final VirtualCluster cluster = new VirtualCluster(3, VirtualNode.NO_PERIODIC_JOBS);
+    private final VersionedBucket bucket = new VersionedBucket(cluster);
+    private final Random random = new Random(1);
+    private final List<MessageKind> requests = new ArrayList<>();
+
+    VersionCostTest() {
+        bucket.set(Versioning.ON);
+        cluster.pass(Duration.ofSeconds(1));
+    }
+
+    /** Returns the bytes between nodes for each put. The nodes take turns. */
+    private long put(int versions, int nodes, double chunkMillis) {
+        cluster.network.courier((from, to, kind) -> {
+            if (!from.equals(to)) {
+                requests.add(kind);
+            }
+            return kind == MessageKind.CHUNK_PUT ? chunkMillis : 0;
+        });
+        long before = cluster.network.bytesBetweenNodes();
+        for (int version = 0; version < versions; version++) {
+            byte[] noise = new byte[2048];
+            random.nextBytes(noise);
+            Notes notes = Notes.NONE.with("ballast", HexFormat.of().formatHex(noise));
+            cluster.await(cluster.putLater(
+                    1 + version % nodes, "a", new byte[1], PutOptions.defaults().withNotes(notes)));
+            cluster.pass(Duration.ofMillis(10));
+        }
+        cluster.pass(Duration.ofMillis(100));
+        return (cluster.network.bytesBetweenNodes() - before) / versions;
+    }
+
+    @Test
+    void aVersionThroughAnyOwnerSendsOnlyItselfInOneRoundTrip() {
+        assertThat(put(12, 3, 0)).isLessThan(11_000);
+        assertThat(requests)
+                .filteredOn(kind -> kind != MessageKind.QUERY)
+                .hasSize(2 * 12)
+                .containsOnly(MessageKind.ACCEPT);
+    }
+
+    @Test
+    void aVersionThroughTheSameOwnerSendsOnlyItself() {
+        assertThat(put(12, 1, 0)).isLessThan(11_000);
+    }
+
+    @Test
+    void olderVersionsTravelOnceMoreIntoTheirPageAlthoughOtherNodesWriteMeanwhile() {
+        assertThat(put(36, 3, 25)).isLessThan(26_000);
+        assertThat(bucket.history("a").pages()).isNotEmpty();
+        assertThat(bucket.ids("a")).hasSize(36);
+    }
+}
