@@ -9,6 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -239,7 +240,9 @@ public interface Bucket {
      */
     default byte[] get(String key) throws KeplerException {
         try (FileStream content = open(key)) {
-            return content.readNBytes(smallSize(content.info()));
+            byte[] bytes = new byte[smallSize(content.info())];
+            int count = content.readNBytes(bytes, 0, bytes.length);
+            return count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
         } catch (KeplerException outcome) {
             throw outcome;
         } catch (IOException impossible) { // only a closed stream throws one

@@ -51,7 +51,7 @@ public final class GetOptions {
         return consistency;
     }
 
-    /** True if the SHA-256 of every chunk is checked before its bytes are returned. Its CRC is always checked. */
+    /** True if the SHA-256 of every chunk or small file is checked before its bytes are returned. Otherwise its CRC is. */
     public boolean verifySha256() {
         return verifySha256;
     }

@@ -147,7 +147,11 @@ public final class EmbeddedCluster
 
     /** Tells the repair which chunks a version needs. */
     public VersionChunks versionChunks() {
-        return new ManifestVersionChunks(services.registerReader, services.chunks, services.historyReader);
+        return new ManifestVersionChunks(
+                services.registerReader,
+                services.chunks,
+                services.historyReader,
+                node.workers().hashing());
     }
 
     /** Starts the work on what earlier runs left. Called once, on the loop. */

@@ -61,6 +61,11 @@ class VersionCostTest {
     }
 
     @Test
+    void laterPagesDoNotSendEarlierOnesAgain() {
+        assertThat(put(80, 3, 0)).isLessThan(20_000);
+    }
+
+    @Test
     void olderVersionsTravelOnceMoreIntoTheirPageAlthoughOtherNodesWriteMeanwhile() {
         assertThat(put(36, 3, 25)).isLessThan(26_000);
         assertThat(bucket.history("a").pages()).isNotEmpty();

@@ -72,13 +72,22 @@ public final class VirtualCluster {
         this(size, fault, UnaryOperator.identity());
     }
 
+    /** Settled at this level, and without periodic jobs. */
+    VirtualCluster(int size, FormatLevel level) {
+        this(size, VirtualNode.NO_PERIODIC_JOBS, UnaryOperator.identity(), level);
+    }
+
     /** @param disk wraps the store of every node */
     VirtualCluster(int size, String fault, UnaryOperator<Store> disk) {
+        this(size, fault, disk, FormatLevel.NEWEST);
+    }
+
+    private VirtualCluster(int size, String fault, UnaryOperator<Store> disk, FormatLevel level) {
         loop = new SimLoop(1);
         network = new SimNetwork(loop, Weather.FINE);
         world = new VirtualNode.World(loop, network, AGES, this::members, fault, disk);
         if (fault.equals(VirtualNode.NO_PERIODIC_JOBS)) {
-            startSettled(size);
+            startSettled(size, level);
         }
         while (nodes.size() < size) {
             join();
@@ -98,7 +107,7 @@ public final class VirtualCluster {
     }
 
     /** Starts all nodes with the same view on their disks, because a thousand joins would take long. */
-    private void startSettled(int size) {
+    private void startSettled(int size, FormatLevel level) {
         List<MemberInfo> members =
                 IntStream.rangeClosed(1, size).mapToObj(VirtualCluster::member).toList();
         View view = new View(
@@ -106,7 +115,7 @@ public final class VirtualCluster {
                         3,
                         5,
                         members.stream().map(ViewMember::of).toList())
-                .at(FormatLevel.NEWEST);
+                .at(level);
         WireWriter ownership = new WireWriter();
         view.write(ownership);
         byte[] settled = ownership.bool(false).uint(0).toBytes();

@@ -36,10 +36,16 @@ final class DiskCluster implements AutoCloseable {
     private final List<KeplerNode> nodes = new ArrayList<>();
     private final List<Store> stores = new ArrayList<>();
     private final RetentionTimes ages;
+    private final int chunkBytes;
 
     /** @param directories data directory of each node */
     DiskCluster(List<Path> directories, RetentionTimes ages) throws IOException {
+        this(directories, ages, CHUNK);
+    }
+
+    DiskCluster(List<Path> directories, RetentionTimes ages, int chunkBytes) throws IOException {
         this.ages = ages;
+        this.chunkBytes = chunkBytes;
         for (Path directory : directories) {
             add(directory);
         }
@@ -60,7 +66,7 @@ final class DiskCluster implements AutoCloseable {
                 new DiskOptions(directory, label, true, Thread::new, 4, UUID::randomUUID, System::currentTimeMillis));
         stores.add(store);
         KeplerOptions.Builder options =
-                KeplerOptions.inMemory(label, network).store(() -> store).chunkSizeBytes(CHUNK);
+                KeplerOptions.inMemory(label, network).store(() -> store).chunkSizeBytes(chunkBytes);
         if (!nodes.isEmpty()) {
             options.seeds("127.0.0.1:4000");
         }

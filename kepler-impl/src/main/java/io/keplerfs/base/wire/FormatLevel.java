@@ -41,6 +41,7 @@ public enum FormatLevel {
      *   <li>the index of a backup, and its note in the state of a follower. A mirror of ded580ac would let it go out of date
      *   <li>the weight 0 in gossip, for members that own no data. ded580ac drops each packet that names one
      *   <li>a delta in place of the value in {@code ACCEPT}, and the answer that an owner lacks its base
+     *   <li>content of kind 6 in a manifest: a small file with its CRC
      * </ul>
      */
     THREE(3);

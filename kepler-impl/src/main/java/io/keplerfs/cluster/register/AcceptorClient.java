@@ -93,7 +93,9 @@ record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roun
     CompletableFuture<RegisterAnswer> call(NodeId owner, Message request, long deadline) {
         Message own = new Message(request.head().duplicate(), request.body());
         return rpc.call(owner, Lane.CONTROL, own, timeout(deadline))
-                .thenApply(message -> RegisterAnswer.read(new WireReader(message.head())));
+                .thenApply(message -> owner.equals(self())
+                        ? RegisterAnswer.readFromSelf(message)
+                        : RegisterAnswer.read(new WireReader(message.head())));
     }
 
     private Duration timeout(long deadline) {

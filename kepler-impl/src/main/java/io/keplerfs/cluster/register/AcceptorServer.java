@@ -66,7 +66,7 @@ public record AcceptorServer(
                 if (answer instanceof Behind) {
                     gate.peerIsAhead(from, request.stage());
                 }
-                return answer.encode();
+                return from.equals(rpc.self()) ? answer.encodeForSelf() : answer.encode();
             });
         } catch (MalformedMessageException malformed) {
             return CompletableFuture.completedFuture(

@@ -7,6 +7,7 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.StampedRegister;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,6 +34,27 @@ sealed interface RegisterAnswer {
         WireWriter out = new WireWriter();
         write(out);
         return out.toMessage();
+    }
+
+    /** As {@link #encode}, for the node itself. The value is the body then, so nobody copies it. */
+    default Message encodeForSelf() {
+        if (this instanceof Found it) {
+            return new Message(it.with(Found.NO_VALUE).encode().head(), ByteBuffer.wrap(it.value()));
+        } else if (this instanceof Promised it) {
+            return new Message(it.with(Found.NO_VALUE).encode().head(), ByteBuffer.wrap(it.value()));
+        }
+        return encode();
+    }
+
+    /** Reads what {@link #encodeForSelf} made. */
+    static RegisterAnswer readFromSelf(Message message) {
+        RegisterAnswer answer = read(new WireReader(message.head()));
+        ByteBuffer body = message.body();
+        boolean isWhole = body.hasArray() && body.arrayOffset() == 0 && body.array().length == body.remaining();
+        byte[] value = isWhole ? body.array() : new WireReader(body).raw(body.remaining());
+        return answer instanceof Found found
+                ? found.with(value)
+                : answer instanceof Promised promise ? promise.with(value) : answer;
     }
 
     static RegisterAnswer read(WireReader in) {
@@ -71,6 +93,10 @@ sealed interface RegisterAnswer {
      */
     record Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence)
             implements RegisterAnswer {
+        private Promised with(byte[] other) {
+            return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence);
+        }
+
         @Override
         public void write(WireWriter out) {
             out.u8(1)
@@ -163,6 +189,10 @@ sealed interface RegisterAnswer {
      */
     record Found(Ballot accepted, boolean voted, boolean withValue, byte[] value) implements RegisterAnswer {
         static final byte[] NO_VALUE = new byte[0];
+
+        private Found with(byte[] other) {
+            return new Found(accepted, voted, withValue, other);
+        }
 
         @Override
         public void write(WireWriter out) {

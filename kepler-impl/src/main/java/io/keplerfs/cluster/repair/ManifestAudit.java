@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Walks over the manifests on this node. A {@link VersionAudit} renews the references of each, and has missing copies added. The
- * references that no walk renews grow old, and {@link OldReferenceCheck} examines them. Confined to the loop.
+ * references that no walk renews grow old, and {@link OldReferenceCheck} examines them. It also hashes small files, whose
+ * readers check only a CRC. Confined to the loop.
  *
  * <p>A round begins once in {@link io.keplerfs.cluster.repair.context.RetentionTimes#audit}. It deletes nothing, and reports chunks that no node has any more. The owners
  * of a register take turns, one in each round, so that the work is done once and every owner's tables are compared in time.
@@ -86,24 +87,30 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
 
     /** @param last the last register that the batch covers, null at the end of the round */
     private record Batch(
-            List<VersionChunks.Version> versions, @Nullable RegisterKey last) {}
+            List<RegisterRow> rows,
+            List<VersionChunks.Version> versions,
+            @Nullable RegisterKey last) {}
 
     private Batch nextBatch(List<RegisterRow> rows, View view, long week) {
         long youngest = loop.time().millis() - node.retention().unreferenced().toMillis();
         List<VersionChunks.Version> versions = new ArrayList<>();
+        List<RegisterRow> own = new ArrayList<>();
         for (RegisterRow row : rows) {
             if (row.live() && isOwnTurn(row.key(), view, week)) {
+                own.add(row);
                 versionChunks.of(row).stream()
                         .filter(version -> version.writtenMillis() <= youngest)
                         .forEach(versions::add);
             }
             // A file with index chunks ends its batch, because it alone may need a hint for each of very many chunks.
             if (versions.size() >= BATCH || versions.stream().anyMatch(version -> version.parts() > 1)) {
-                return new Batch(versions, row.key());
+                return new Batch(own, versions, row.key());
             }
         }
         return new Batch(
-                versions, rows.size() < PAGE ? null : rows.get(rows.size() - 1).key());
+                own,
+                versions,
+                rows.size() < PAGE ? null : rows.get(rows.size() - 1).key());
     }
 
     private boolean isOwnTurn(RegisterKey key, View view, long week) {
@@ -114,13 +121,18 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
 
     private CompletableFuture<Void> audit(Batch batch, View view, Round round) {
         Tally tally = new Tally();
-        return loop.onLoop(auditAll(batch.versions(), view, tally)).thenRun(() -> {
+        CompletableFuture<Void> audited = loop.onLoop(versionChunks.countDamagedInline(batch.rows()))
+                .thenCompose(damaged -> {
+                    tally.found += damaged;
+                    return auditAll(batch.versions(), view, tally);
+                });
+        return loop.onLoop(audited).thenRun(() -> {
             unchecked = (round.cursor == null ? 0 : unchecked) + tally.unchecked;
             round.passed(batch.last(), tally.versions, tally.bytes, tally.found);
             if (batch.last() == null) {
                 round.end();
                 log.info(
-                        "audit: finished {} versions with {} bytes; {} chunks lacked a reference or a copy",
+                        "audit: finished {} versions with {} bytes; {} chunks lacked a reference or a copy, or small files were damaged",
                         round.items,
                         round.bytes,
                         round.found);

@@ -31,4 +31,7 @@ public interface VersionChunks {
 
     /** The versions in this row that are stored in chunks. A page of older versions counts as one. */
     List<Version> of(RegisterRow row);
+
+    /** Hashes the small files within these rows, and logs each damaged one. Completes with their number, on any thread. */
+    CompletableFuture<Integer> countDamagedInline(List<RegisterRow> rows);
 }

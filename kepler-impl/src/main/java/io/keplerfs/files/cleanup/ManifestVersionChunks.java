@@ -8,18 +8,24 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.VersionChunks;
 import io.keplerfs.files.content.ChunkOffsets;
 import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.RegisterReader;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.HistoryReader;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Lists the chunks of files and of the losers of conflicts, from their manifests. Thread-safe. */
-public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, HistoryReader pages)
+public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, HistoryReader pages, Executor hashing)
         implements VersionChunks {
 
     private static final Logger log = LoggerFactory.getLogger(ManifestVersionChunks.class);
@@ -35,6 +41,37 @@ public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, H
         } catch (MalformedMessageException unreadable) {
             log.warn("{} cannot be read here, so its chunks are not audited: {}", key, unreadable.getMessage());
             return List.of();
+        }
+    }
+
+    @Override
+    public CompletableFuture<Integer> countDamagedInline(List<RegisterRow> rows) {
+        List<RegisterRow> files = rows.stream()
+                .filter(row -> BucketRecord.holdsManifest(row.key()))
+                .toList();
+        return files.isEmpty()
+                ? completedFuture(0)
+                : CompletableFuture.supplyAsync(
+                        () -> files.stream()
+                                .mapToInt(ManifestVersionChunks::countDamaged)
+                                .sum(),
+                        hashing);
+    }
+
+    private static int countDamaged(RegisterRow row) {
+        try {
+            List<StoredVersion> damaged = History.of(RegisterValue.decode(row.value()))
+                    .versions()
+                    .filter(version ->
+                            version.manifest().content() instanceof Manifest.Inline inline && !inline.fitsHash())
+                    .toList();
+            damaged.forEach(version -> log.warn(
+                    "audit: version {} of {} does not match its SHA-256 on this node. Read it through another node, and put it again",
+                    version.id(),
+                    ManifestCommitter.name(row.key())));
+            return damaged.size();
+        } catch (MalformedMessageException reportedWithItsChunks) {
+            return 0;
         }
     }
 

@@ -36,6 +36,9 @@ public record HistoryPaging(History history) {
     /** Large versions get larger pages, or the list would have an entry for each of them. */
     private static final int LEAST_PAGE_VERSIONS = 64;
 
+    /** So many versions are worth an entry in a short list. To join the page behind them would send its bytes again. */
+    private static final int FEW_VERSIONS = 12;
+
     /** What the register holds of a page. */
     private static final int LISTED_PAGE_BYTES = 117;
 
@@ -81,9 +84,8 @@ public record HistoryPaging(History history) {
     private List<History.Item> oldestOf(int first, int to) {
         List<History.Item> items = history.items();
         int all = bytesOf(first, to);
-        long usual = Math.max(
-                Math.max(LEAST_PAGE_BYTES, (long) LEAST_PAGE_VERSIONS * all / (to - first)),
-                history.pages().count() * LISTED_PAGE_BYTES);
+        long least = Math.max(LEAST_PAGE_BYTES, history.pages().count() * LISTED_PAGE_BYTES);
+        long usual = Math.max(least, (long) LEAST_PAGE_VERSIONS * all / (to - first));
         // A small rest would get a page of its own.
         long room = Math.min(MOST_PAGE_BYTES, all <= usual * 3 / 2 ? Math.max(all, usual) : usual);
         int from = to;
@@ -92,8 +94,9 @@ public record HistoryPaging(History history) {
             bytes += bytesOf(from - 1, from);
             from--;
         }
+        long joinedRoom = to - from < FEW_VERSIONS || bytes < least ? room : Math.min(least, room);
         boolean joinsPage = to < items.size()
-                && bytes + ((HistoryPage) items.get(to)).chunk().sizeBytes() <= room;
+                && bytes + ((HistoryPage) items.get(to)).chunk().sizeBytes() <= joinedRoom;
         return items.subList(from, joinsPage ? to + 1 : to);
     }
 

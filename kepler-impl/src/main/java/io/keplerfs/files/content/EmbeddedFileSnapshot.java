@@ -35,7 +35,7 @@ public record EmbeddedFileSnapshot(
     public InputStream stream(long offset, long length) {
         check(offset, length);
         if (manifest.content() instanceof Manifest.Inline inline) {
-            return inline.stream(info, (int) offset, (int) length);
+            return asAsked(inline).stream(info, (int) offset, (int) length);
         }
         long end = offset + length;
         return new ChunkStream(reader.loop(), calls.running(), new FileRangeReader(this, offset, end), offset, end);
@@ -53,7 +53,7 @@ public record EmbeddedFileSnapshot(
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
     private CompletableFuture<byte[]> read(long offset, int length) {
         if (manifest.content() instanceof Manifest.Inline inline) {
-            return inline.read(info, (int) offset, length);
+            return asAsked(inline).read(info, (int) offset, length);
         }
         return calls.running()
                 .budget()
@@ -77,6 +77,10 @@ public record EmbeddedFileSnapshot(
         return offsets()
                 .chunks(from, limit)
                 .thenApply(chunks -> chunks.stream().map(ChunkRef::id).toList());
+    }
+
+    private Manifest.Inline asAsked(Manifest.Inline inline) {
+        return options.verifySha256() ? inline.withoutCrc() : inline;
     }
 
     private void check(long offset, long length) {

@@ -191,6 +191,7 @@ public final class HistoryFormat {
                 .toBytes();
     }
 
+    /** @param bytes on the heap. The versions keep them */
     public static List<StoredVersion> readPage(ByteBuffer bytes) {
         return List.copyOf(
                 new WireReader(bytes).format("page of versions", PAGE_FORMAT).list(HistoryFormat::readVersion));

@@ -7,6 +7,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
@@ -23,11 +24,14 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.zip.CRC32C;
 
 /**
  * Describes the content of one version of one file. {@link HistoryFormat} says where its two parts are in the register.
@@ -45,6 +49,7 @@ import java.util.function.Function;
  *             3 joined   list of {@link Segment}
  *             4 joined   list of (chunk, uint its size, long bytes, uint chunks): index chunks, each with a list of segments
  *             5 inline   32 bytes SHA-256 of the content, bytes
+ *             6 inline   32 bytes SHA-256, long CRC-32C, bytes (from level 3 on)
  * </pre>
  *
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
@@ -77,6 +82,7 @@ public record Manifest(
     private static final int JOINED = 3;
     private static final int JOINED_TREE = 4;
     private static final int HASHED_INLINE = 5;
+    private static final int CRC_INLINE = 6;
     private static final Content UNREAD = new Joined(List.of());
 
     /** The bytes, or where they are. */
@@ -85,26 +91,75 @@ public record Manifest(
     /** Stands for a delete, in a bucket that keeps versions. */
     public record Marker() implements Content {}
 
-    /** A small file. The node that takes the put hashes it. Files of earlier releases have no hash. */
-    public record Inline(byte[] unchecked, Optional<ChunkId> hash) implements Content {
+    /**
+     * A small file. The node that takes the put computes both checksums. Readers check the CRC, or the hash if there is none. Nobody
+     * else refuses damage, so that a damaged file can be listed and replaced.
+     *
+     * @param unchecked a range of an array that does not change. Its position is 0, and must not move
+     * @param hash empty for files of earlier releases
+     * @param crc CRC-32C, empty for files from before format level 3
+     */
+    public record Inline(ByteBuffer unchecked, Optional<ChunkId> hash, OptionalInt crc) implements Content {
         public Inline(byte[] bytes) {
-            this(bytes, Optional.of(ChunkId.of(ByteBuffer.wrap(bytes))));
+            this(
+                    ByteBuffer.wrap(bytes),
+                    Optional.of(ChunkId.of(ByteBuffer.wrap(bytes))),
+                    crcOf(ByteBuffer.wrap(bytes)));
         }
 
-        /** Returns the bytes for a reader. Only readers check the hash, so that a damaged file can be listed and replaced. */
-        byte[] checked(FileInfo file) throws CorruptFileException {
-            if (hash.isPresent() && !hash.get().equals(ChunkId.of(ByteBuffer.wrap(unchecked)))) {
+        private static OptionalInt crcOf(ByteBuffer bytes) {
+            CRC32C crc = new CRC32C();
+            crc.update(bytes.duplicate());
+            return OptionalInt.of((int) crc.getValue());
+        }
+
+        public int sizeBytes() {
+            return unchecked.remaining();
+        }
+
+        /** The same content as this level may store it. */
+        public Inline at(FormatLevel level) {
+            if (!level.has(FormatLevel.THREE) || hash.isEmpty()) {
+                return withoutCrc();
+            }
+            return crc.isPresent() ? this : new Inline(unchecked, hash, crcOf(unchecked));
+        }
+
+        /** The same content for a reader that checks the hash. */
+        public Inline withoutCrc() {
+            return new Inline(unchecked, hash, OptionalInt.empty());
+        }
+
+        /** The same content in an array that has little else. A version is read as a range of its whole history. */
+        Inline detached() {
+            return unchecked.array().length <= 2 * sizeBytes()
+                    ? this
+                    : new Inline(
+                            ByteBuffer.allocate(sizeBytes())
+                                    .put(unchecked.duplicate())
+                                    .flip(),
+                            hash,
+                            crc);
+        }
+
+        /** Whether the content fits its hash, if it has one. */
+        public boolean fitsHash() {
+            return hash.isEmpty() || hash.get().equals(ChunkId.of(unchecked));
+        }
+
+        private void check(FileInfo file) throws CorruptFileException {
+            if (crc.isPresent() ? !crc.equals(crcOf(unchecked)) : !fitsHash()) {
                 throw new CorruptFileException("the content of " + BucketNames.bucketOf(file.bucket()) + "/"
-                        + file.key() + " does not match its SHA-256 " + hash.get()
+                        + file.key() + " does not match its "
+                        + (crc.isPresent() ? "CRC-32C" : "SHA-256 " + hash.orElseThrow())
                         + ". Read it through another node, and put it again");
             }
-            return unchecked;
         }
 
         /** Completes with this content, unless it is damaged. */
         public CompletableFuture<Inline> verified(FileInfo file) {
             try {
-                checked(file);
+                check(file);
                 return CompletableFuture.completedFuture(this);
             } catch (CorruptFileException damaged) {
                 return CompletableFuture.failedFuture(damaged);
@@ -113,13 +168,18 @@ public record Manifest(
 
         /** Copies a range. Fails if the content is damaged. */
         public CompletableFuture<byte[]> read(FileInfo file, int offset, int length) {
-            return verified(file).thenApply(sound -> Arrays.copyOfRange(unchecked, offset, offset + length));
+            int from = unchecked.arrayOffset() + Objects.checkFromIndexSize(offset, length, sizeBytes());
+            return verified(file).thenApply(sound -> Arrays.copyOfRange(unchecked.array(), from, from + length));
         }
 
         /** Returns a stream of a range. If the content is damaged, each read throws. */
         public InputStream stream(FileInfo file, int offset, int length) {
             try {
-                return new ByteArrayInputStream(checked(file), offset, length);
+                check(file);
+                return new ByteArrayInputStream(
+                        unchecked.array(),
+                        unchecked.arrayOffset() + Objects.checkFromIndexSize(offset, length, sizeBytes()),
+                        length);
             } catch (CorruptFileException damaged) {
                 return new InputStream() {
                     @Override
@@ -174,8 +234,9 @@ public record Manifest(
     /** Writes nothing for a marker. */
     WireWriter writeContent(WireWriter out) {
         if (content instanceof Inline inline) {
-            out.u8(inline.hash().isPresent() ? HASHED_INLINE : INLINE);
+            out.u8(inline.crc().isPresent() ? CRC_INLINE : inline.hash().isPresent() ? HASHED_INLINE : INLINE);
             inline.hash().ifPresent(out::chunk);
+            inline.crc().ifPresent(crc -> out.int64(Integer.toUnsignedLong(crc)));
             out.bytes(inline.unchecked());
         } else if (content instanceof Chunks chunks) {
             out.u8(CHUNKS).uint(chunks.chunkSize()).bytes(chunks.ids());
@@ -261,10 +322,11 @@ public record Manifest(
     static Content readContent(WireReader in) {
         int kind = in.u8();
         return switch (kind) {
-            case INLINE -> new Inline(in.bytes(), Optional.empty());
-            case HASHED_INLINE -> {
+            case INLINE -> new Inline(in.view(), Optional.empty(), OptionalInt.empty());
+            case HASHED_INLINE, CRC_INLINE -> {
                 ChunkId hash = in.chunk();
-                yield new Inline(in.bytes(), Optional.of(hash));
+                OptionalInt crc = kind == CRC_INLINE ? OptionalInt.of((int) in.int64()) : OptionalInt.empty();
+                yield new Inline(in.view(), Optional.of(hash), crc);
             }
             case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
             case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));

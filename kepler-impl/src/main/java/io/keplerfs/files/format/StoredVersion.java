@@ -48,6 +48,13 @@ public record StoredVersion(VersionId id, boolean versioned, Manifest manifest) 
         return manifest.content() instanceof Manifest.Marker;
     }
 
+    /** The same version for a caller that keeps it. It holds no other version in memory. */
+    public StoredVersion detached() {
+        return manifest.content() instanceof Manifest.Inline inline
+                ? new StoredVersion(id, versioned, manifest.withContent(inline.detached()))
+                : this;
+    }
+
     public StoredVersion withNotes(Notes notes) {
         return new StoredVersion(id, versioned, manifest.withNotes(notes));
     }

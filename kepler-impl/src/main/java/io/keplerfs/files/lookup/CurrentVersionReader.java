@@ -92,7 +92,8 @@ public record CurrentVersionReader(
             RegisterKey key, RegisterValue value, Optional<VersionId> name) {
         return name.map(id -> history.find(key, History.of(value), id)
                         .thenApply(found -> found.filter(version -> !version.isMarker())))
-                .orElseGet(() -> CompletableFuture.completedFuture(StoredVersion.current(value)));
+                .orElseGet(() -> CompletableFuture.completedFuture(StoredVersion.current(value)))
+                .thenApply(found -> found.map(StoredVersion::detached));
     }
 
     /** The newest version that this node has, as an owner or as a pending write. */

@@ -44,7 +44,7 @@ public record SalvagedVersion(
     /** The content. Needs memory for one chunk. Throws {@link CorruptFileException} for a chunk without a good copy. */
     public InputStream open() {
         return version.manifest().content() instanceof Manifest.Inline inline
-                ? inline.stream(info(), 0, inline.unchecked().length)
+                ? inline.withoutCrc().stream(info(), 0, inline.sizeBytes())
                 : new Content();
     }
 

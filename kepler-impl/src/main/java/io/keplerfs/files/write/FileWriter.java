@@ -90,21 +90,26 @@ public record FileWriter(
         PutOptions options = possibleHere(asked);
         return committer
                 .findRegister(bucket, key, asked.durability(), options.timeout())
-                .thenCompose(register -> room.require(register, content.unchecked().length, options)
+                .thenCompose(register -> room.require(register, content.sizeBytes(), options)
                         .thenCompose(enough -> inline.inTurn(
                                 loop,
-                                content.unchecked().length,
+                                content.sizeBytes(),
                                 options.timeout(),
                                 () -> quotas.commit(
                                         register,
-                                        content.unchecked().length,
+                                        content.sizeBytes(),
                                         options,
                                         () -> putInline(register, content, options, version, patience)))));
     }
 
     private CompletableFuture<FileInfo> putInline(
             RegisterKey register, Manifest.Inline content, PutOptions options, VersionId version, Patience patience) {
-        Manifest manifest = Manifest.of(version, content.unchecked().length, loop, options, content);
+        Manifest manifest = Manifest.of(
+                version,
+                content.sizeBytes(),
+                loop,
+                options,
+                content.at(versions.views().level()));
         if (options.durability() == Durability.FAST) {
             return FileCommitter.confirm(register, patience)
                     .thenCompose(waits -> committer.putFast(register, version, manifest, options, List.of(), Set.of()));

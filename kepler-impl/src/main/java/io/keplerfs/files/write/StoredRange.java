@@ -38,7 +38,7 @@ record StoredRange(RegisterKey register, VersionId version, Manifest manifest, l
     /** The content of a copy of a small file. A whole one keeps its hash, which was just checked. */
     CompletableFuture<Manifest.Inline> copyOf(Manifest.Inline inline) {
         return isWhole() && inline.hash().isPresent()
-                ? inline.verified(manifest.info(register, version, false))
+                ? inline.withoutCrc().verified(manifest.info(register, version, false))
                 : bytesOf(inline).thenApply(Manifest.Inline::new);
     }
 

@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Notes;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
@@ -29,7 +34,8 @@ class ManifestTest {
     private static List<Manifest.Content> contents() {
         return List.of(
                 new Manifest.Inline(new byte[] {1, 2, 3}),
-                new Manifest.Inline(new byte[] {1, 2, 3}, Optional.empty()),
+                new Manifest.Inline(new byte[] {1, 2, 3}).withoutCrc(),
+                new Manifest.Inline(ByteBuffer.wrap(new byte[] {1, 2, 3}), Optional.empty(), OptionalInt.empty()),
                 new Manifest.Chunks(4 << 20, new byte[64]),
                 new Manifest.Tree(4 << 20, 8192, new byte[96]));
     }
@@ -51,6 +57,18 @@ class ManifestTest {
 
             assertThat(read).usingRecursiveComparison().isEqualTo(manifest);
         }
+    }
+
+    @Test
+    void recordedContentWithACrcIsReadAndWrittenAgain() {
+        byte[] recorded = HexFormat.of()
+                .parseHex("06" + "15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225" + "00000000e3069283"
+                        + "09313233343536373839");
+        Manifest.Inline content = new Manifest.Inline("123456789".getBytes(StandardCharsets.US_ASCII));
+
+        assertThat(Manifest.readContent(new WireReader(recorded))).isEqualTo(content);
+        assertThat(Manifest.bare(UPLOAD, 9, OptionalLong.empty(), TIME, content).toBytes())
+                .endsWith(recorded);
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.keplerfs.backend.disk.log;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.RemovalNotification;
+import io.keplerfs.base.wire.BufferPool;
+import io.keplerfs.base.wire.LentBuffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -22,6 +24,8 @@ public final class OpenSegments implements AutoCloseable {
 
     /** Enough for 32 GiB of values. */
     private static final int MAX_OPEN = 1_024;
+
+    private static final int LARGE_BYTES = 16 << 10;
 
     private final Path directory;
     private final Opener opener;
@@ -45,15 +49,28 @@ public final class OpenSegments implements AutoCloseable {
     }
 
     /**
+     * Reads an entry. A large one goes into memory off the heap, which spares the JDK a copy.
+     *
      * @throws IOException if the entry is lost
      * @throws UncheckedIOException if the file exists and cannot be opened. That is no damage: the process may lack descriptors
      */
-    public ByteBuffer frame(LogSpan span) throws IOException {
+    public LentBuffer frame(LogSpan span) throws IOException {
+        LentBuffer lent = BufferPool.SHARED.take(
+                span.bytes() < LARGE_BYTES ? span.bytes() : Math.max(span.bytes(), BufferPool.MIN_POOLED_BYTES));
+        try {
+            return new LentBuffer(fill(lent.bytes().slice(0, span.bytes()), span), lent::release);
+        } catch (IOException | RuntimeException failed) {
+            lent.release();
+            throw failed;
+        }
+    }
+
+    private ByteBuffer fill(ByteBuffer into, LogSpan span) throws IOException {
         boolean interrupted = false;
         try {
             while (true) {
                 try {
-                    return read(span);
+                    return read(into.clear(), span);
                 } catch (ClosedChannelException evictedOrInterrupted) {
                     interrupted |= Thread.interrupted();
                     forget(LogSpan.segment(span.position()));
@@ -66,11 +83,11 @@ public final class OpenSegments implements AutoCloseable {
         }
     }
 
-    private ByteBuffer read(LogSpan span) throws IOException {
+    private ByteBuffer read(ByteBuffer into, LogSpan span) throws IOException {
         long segment = LogSpan.segment(span.position());
         FileChannel known = open.getIfPresent(segment);
         FileChannel file = known != null ? known : open(segment);
-        return LogFile.fill(ByteBuffer.allocate(span.bytes()), file, LogSpan.offset(span.position()));
+        return LogFile.fill(into, file, LogSpan.offset(span.position()));
     }
 
     private FileChannel open(long segment) throws IOException {

@@ -4,6 +4,7 @@ import io.keplerfs.backend.disk.log.LogBatch;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogSpan;
 import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.spi.RegisterKey;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,10 +99,12 @@ public final class LoggedValues {
         try {
             if (span.bytes() > LogEntry.FRAME_BYTES && span.bytes() <= MAX_ENTRY_BYTES) {
                 Optional<ByteBuffer> unwritten = open.flatMap(batch -> batch.frame(span));
-                ByteBuffer frame = unwritten.isPresent() ? unwritten.get() : segments.frame(span);
-                Optional<ByteBuffer> body = LogEntry.bodyOf(frame, span.position());
-                if (body.isPresent() && LogEntry.of(body.get()) instanceof LogEntry.Value value) {
-                    return value;
+                try (LentBuffer frame =
+                        unwritten.isPresent() ? LentBuffer.unpooled(unwritten.get()) : segments.frame(span)) {
+                    Optional<ByteBuffer> body = LogEntry.bodyOf(frame.bytes(), span.position());
+                    if (body.isPresent() && LogEntry.of(body.get()) instanceof LogEntry.Value value) {
+                        return value;
+                    }
                 }
             }
             throw new IOException("it does not match its checksum");

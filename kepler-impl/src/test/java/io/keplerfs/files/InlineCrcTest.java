@@ -1,0 +1,89 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.primitives.Bytes;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.ChunkId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks who looks at the CRC of a small file, and who at its hash. */
+class InlineCrcTest {
+    private static final byte[] CONTENT = {1, 2, 3, 4, 5};
+    private static final RegisterKey KEY = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+
+    @ParameterizedTest
+    @CsvSource({"TWO, false", "THREE, true"})
+    void theCrcWaitsForLevelThree(FormatLevel level, boolean hasCrc) {
+        VirtualCluster cluster = new VirtualCluster(1, level);
+        cluster.put(1, "a", CONTENT);
+
+        Manifest.Inline stored = (Manifest.Inline) new VersionedBucket(cluster)
+                .history("a")
+                .newest()
+                .orElseThrow()
+                .manifest()
+                .content();
+
+        assertThat(stored.crc().isPresent()).isEqualTo(hasCrc);
+        assertThat(stored.hash()).isPresent();
+    }
+
+    @Test
+    void aGetDoesNotHashUnlessItIsAskedToButACopyAndTheAuditDo() {
+        VirtualCluster cluster = withWrongHash(FormatLevel.THREE);
+        VirtualNode node = cluster.node(1);
+
+        assertThat(cluster.get(1, "a")).isEqualTo(CONTENT);
+        assertThat(failureOfGet(cluster, GetOptions.defaults().withVerifySha256()))
+                .isInstanceOf(CorruptFileException.class)
+                .hasMessageContaining("SHA-256");
+        assertThat(cluster.failureOf(node.bucket().copyAsync("a", "b", PutOptions.defaults())))
+                .isInstanceOf(CorruptFileException.class);
+
+        cluster.put(1, "sound", CONTENT);
+        node.process.execute(() -> {
+            node.audit.start();
+            node.audit.startNow();
+        });
+        cluster.pass(Duration.ofSeconds(5));
+        assertThat(node.audit.progress().found()).isOne();
+    }
+
+    @Test
+    void aFileWithoutACrcIsHashedByEachGet() {
+        assertThat(failureOfGet(withWrongHash(FormatLevel.TWO), GetOptions.defaults()))
+                .isInstanceOf(CorruptFileException.class);
+    }
+
+    private static Throwable failureOfGet(VirtualCluster cluster, GetOptions options) {
+        FileSnapshot file = cluster.await(cluster.node(1).bucket().snapshotAsync("a", options));
+        return cluster.failureOf(file.readAsync(0, 1));
+    }
+
+    private static VirtualCluster withWrongHash(FormatLevel level) {
+        VirtualCluster cluster = new VirtualCluster(1, level);
+        cluster.put(1, "a", CONTENT);
+        cluster.await(cluster.node(1).store().write(tables -> {
+            RegisterRow row = tables.register(KEY);
+            byte[] value = row.value().clone();
+            value[Bytes.indexOf(value, ChunkId.of(ByteBuffer.wrap(CONTENT)).bytes())] ^= 1;
+            tables.putRegister(
+                    new RegisterRow(KEY, row.promised(), row.accepted(), value, row.memory(), row.listedBytes()));
+            return true;
+        }));
+        return cluster;
+    }
+}
