@@ -32,6 +32,8 @@
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><version>${kepler.version}</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
+    <!-- Only for the gateway, which takes uploads straight from the browser. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
     <!-- Spring Boot 4 brings these annotations, and 3.5 does not. -->
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.1</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>

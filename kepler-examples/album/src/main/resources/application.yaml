@@ -1,5 +1,5 @@
 kepler:
-  buckets: [ pictures ]
+  buckets: [ pictures, incoming ]
 
 spring:
   application.name: album

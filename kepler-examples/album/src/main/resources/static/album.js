@@ -21,6 +21,10 @@ async function call(path, options) {
     throw new Error('This instance does not answer.');
   });
   say($('instance'), response.headers.get('Album-Instance') ?? 'a proxy');
+  return read(response);
+}
+
+async function read(response) {
   const body = await response.json().catch(() => ({}));
   if (!response.ok) throw new Error(body.detail ?? `The answer has status ${response.status}.`);
   return body;
@@ -97,6 +101,21 @@ async function remove(picture) {
   await refresh();
 }
 
+/** Sends a file straight to the gateway if the instance runs one, and otherwise through the application. */
+async function send(file) {
+  const { id, url } = await call('uploads', { method: 'POST' });
+  if (!url) {
+    const body = new FormData();
+    body.append('file', file);
+    return call('pictures', { method: 'POST', body });
+  }
+  const response = await fetch(url, { method: 'PUT', body: file }).catch(() => {
+    throw new Error('The gateway does not answer.');
+  });
+  await read(response);
+  return call(`uploads/${id}?name=${encodeURIComponent(file.name)}`, { method: 'POST' });
+}
+
 async function upload(files) {
   $('problems').replaceChildren();
   let added = 0;
@@ -104,9 +123,7 @@ async function upload(files) {
     say($('progress'), `Adding ${file.name} …`);
     try {
       if (file.size > MAX_BYTES) throw new Error('This file has more than 20 MB.');
-      const body = new FormData();
-      body.append('file', file);
-      await call('pictures', { method: 'POST', body });
+      await send(file);
       added++;
     } catch (failure) {
       complain(`${file.name}: ${failure.message}`);

@@ -29,6 +29,21 @@ public class AlbumApplication {
         };
     }
 
+    /** The page may call the album, and the gateway if there is one. */
+    @Bean
+    Filter contentSecurityPolicy(KeplerNode node) {
+        return (request, response, chain) -> {
+            if (!((HttpServletRequest) request).getServletPath().startsWith("/pictures/")) { // These have a sandbox.
+                String gateway = node.httpUri().map(address -> " " + address).orElse("");
+                ((HttpServletResponse) response)
+                        .setHeader(
+                                "Content-Security-Policy",
+                                "default-src 'self'; img-src 'self' data:; connect-src 'self'" + gateway);
+            }
+            chain.doFilter(request, response);
+        };
+    }
+
     /** Names the instance in every response, so that the page can show who answered. */
     @Bean
     Filter instanceHeader(KeplerNode node) {

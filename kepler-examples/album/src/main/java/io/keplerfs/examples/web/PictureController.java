@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.InputStreamSource;
 import org.springframework.core.io.Resource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.RequestEntity;
@@ -50,10 +52,7 @@ class PictureController {
     /** Answers when a majority of the instances has the picture on disk. */
     @PostMapping
     ResponseEntity<Picture> add(@RequestParam MultipartFile file) throws IOException {
-        PutOptions options = PutOptions.defaults()
-                .withContentType(ImageCheck.mediaType(file))
-                .withMetadata(Picture.NAME, name(file))
-                .withMetadata(Picture.INSTANCE, instance);
+        PutOptions options = describe(file, Objects.requireNonNullElse(file.getOriginalFilename(), ""), instance);
         try (InputStream content = file.getInputStream()) {
             Picture added = Picture.of(pictures.put(newId(), content, options));
             return ResponseEntity.created(URI.create("/pictures/" + added.id())).body(added);
@@ -81,12 +80,19 @@ class PictureController {
     }
 
     /** A listing is sorted by key. The time in the key runs backwards, so the newest picture comes first. */
-    private static String newId() {
+    static String newId() {
         return Long.toHexString(Long.MAX_VALUE - System.currentTimeMillis()) + "-" + UUID.randomUUID();
     }
 
-    private static String name(MultipartFile file) {
-        String name = Optional.ofNullable(file.getOriginalFilename()).orElse("");
+    /** Checks that the content is a picture, and returns what is stored with it. */
+    static PutOptions describe(InputStreamSource content, String name, String instance) throws IOException {
+        return PutOptions.defaults()
+                .withContentType(ImageCheck.mediaType(content))
+                .withMetadata(Picture.NAME, shorten(name))
+                .withMetadata(Picture.INSTANCE, instance);
+    }
+
+    private static String shorten(String name) {
         int[] shown = name.codePoints()
                 .filter(character -> !Character.isISOControl(character))
                 .limit(MAX_NAME_CHARACTERS)

@@ -45,6 +45,10 @@ public record AlbumClient(String host, int port, Duration timeout) {
                 .POST(BodyPublishers.ofByteArrays(body)));
     }
 
+    HttpResponse<byte[]> post(String path) throws IOException, InterruptedException {
+        return send(request(path).POST(BodyPublishers.noBody()));
+    }
+
     public HttpResponse<byte[]> get(String path) throws IOException, InterruptedException {
         return send(request(path));
     }

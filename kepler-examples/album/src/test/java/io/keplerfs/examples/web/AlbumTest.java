@@ -63,6 +63,16 @@ class AlbumTest {
     }
 
     @Test
+    void withoutAGatewayThePageGetsNoLinkAndMayCallOnlyTheAlbum() throws Exception {
+        assertThat(album.post("/uploads").statusCode()).isEqualTo(204);
+        assertThat(album.get("/")
+                        .headers()
+                        .firstValue("Content-Security-Policy")
+                        .orElseThrow())
+                .endsWith("connect-src 'self'");
+    }
+
+    @Test
     void theNewestPictureComesFirst() throws Exception {
         album.upload("older", picture("png", 1, 1));
         album.upload("newer", picture("png", 1, 2));
