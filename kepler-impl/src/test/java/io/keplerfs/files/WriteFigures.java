@@ -13,18 +13,28 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Streams a file far larger than the heap through {@link Bucket#write}, and reads it back. Node and client share the heap. Run it with
  * {@code -Xmx128m}. It takes {@code -Dmegabytes}, by default 5000.
  */
 class WriteFigures {
-    @ParameterizedTest
-    @ValueSource(strings = {"embedded", "remote"})
-    void aFileFarLargerThanTheHeapArrivesWhole(String way, @TempDir Path directory) throws IOException {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void embedded() throws IOException {
+        writeAndReadBack("embedded");
+    }
+
+    @Test
+    void remote() throws IOException {
+        writeAndReadBack("remote");
+    }
+
+    private void writeAndReadBack(String way) throws IOException {
         long megabytes = Long.getLong("megabytes", 5000);
         long heapBytes = Runtime.getRuntime().maxMemory();
         assertThat(megabytes * 1_000_000)
