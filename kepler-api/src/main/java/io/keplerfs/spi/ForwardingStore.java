@@ -139,6 +139,11 @@ public abstract class ForwardingStore implements Store {
     }
 
     @Override
+    public Optional<String> outage() {
+        return delegate.outage();
+    }
+
+    @Override
     public void close() {
         delegate.close();
     }

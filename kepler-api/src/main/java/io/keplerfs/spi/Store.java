@@ -206,6 +206,14 @@ public interface Store extends AutoCloseable {
     /** The reason why the store refuses all calls. Empty while it works. */
     Optional<String> failed();
 
+    /**
+     * The reason why calls for the bytes of chunks fail for now, although the store has not {@link #failed}. Empty again when they
+     * work. The health of the node shows it, also to callers without a key, so it must hold no secret. Cheap, and never blocks.
+     */
+    default Optional<String> outage() {
+        return Optional.empty();
+    }
+
     /** Finishes running work, then releases the disk. Idempotent. */
     @Override
     void close();

@@ -125,7 +125,7 @@ record HealthService(
                 known.get().allMembers().stream().filter(contact::answers).collect(Collectors.toSet());
         CompletableFuture<NodeHealth> health =
                 new DiskUsageRpc(rpc).full(answering).thenApply(full -> asMember(known.get(), answering, full));
-        return withRedundant ? health.thenCombine(redundancy.obstacle(), HealthService::withRedundancy) : health;
+        return withRedundant ? health.thenCombine(redundancy.obstacle(), this::withRedundancy) : health;
     }
 
     private NodeHealth asMember(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {
@@ -136,8 +136,9 @@ record HealthService(
         double answeringShare = ownership.writableShare(answering);
         boolean serves = answeringShare > 0;
         View view = ownership.newest();
-        String reason = guard.advice()
+        String members = guard.advice()
                 .orElse(reason(view, answering, full) + (answeringShare < 1 ? wayToMajority(view, answering) : ""));
+        String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
         if (serves && missing.isPresent()) {
             return Condition.UNREADY.because(missing.get(), writableShare);
@@ -150,7 +151,15 @@ record HealthService(
         return Condition.readyIf(serves).because(reason, writableShare);
     }
 
-    private static NodeHealth withRedundancy(NodeHealth own, Optional<String> obstacle) {
+    /** The node stays ready, because it serves small files itself, and chunks through the other owners. */
+    private Optional<String> outage() {
+        return store.outage().map(cause -> "on this node, " + cause);
+    }
+
+    private NodeHealth withRedundancy(NodeHealth own, Optional<String> inCluster) {
+        Optional<String> obstacle = outage().map(
+                        here -> inCluster.map(other -> here + "; " + other).orElse(here))
+                .or(() -> inCluster);
         String reason = own.ready() ? obstacle.orElse("all members answer and have all their copies") : own.reason();
         return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
     }

@@ -57,6 +57,7 @@ public final class DiskStore implements Store {
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
     private final Chunks chunks;
+    private final @Nullable WatchedStorage external;
     private final BackupWriter backups;
     private final FailureLatch failure = new FailureLatch();
     private final ThreadPoolExecutor readers;
@@ -94,10 +95,10 @@ public final class DiskStore implements Store {
         if (storage == null && !resetting) {
             StorageClaim.requireNone(directory, disk);
         }
-        ChunkBytes bytes = storage == null
+        this.external = storage == null ? null : new WatchedStorage(storage, workers, options.wallMillis());
+        ChunkBytes bytes = external == null
                 ? new ChunkFiles(directory, disk)
-                : new ExternalChunks(
-                        directory, disk, new WatchedStorage(storage, workers, options.wallMillis()), failure);
+                : new ExternalChunks(directory, disk, external, failure);
         this.chunks = new Chunks(directory, metadata, bytes, disk, failure, options.wallMillis());
         this.backups = new BackupWriter(directory, metadata, disk, options);
         opened.push(backups::close);
@@ -341,6 +342,11 @@ public final class DiskStore implements Store {
     @Override
     public Optional<String> failed() {
         return failure.reason();
+    }
+
+    @Override
+    public Optional<String> outage() {
+        return external == null ? Optional.empty() : external.outage();
     }
 
     @Override

@@ -31,6 +31,7 @@ public final class RedundancyCheck {
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
     private static final String FULL = "has a full disk";
+    private static final String OUTAGE = "has an outage of its chunk storage";
 
     /** What a member answers. */
     private record Answer(long epoch, String work) {}
@@ -64,6 +65,8 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture("is stopping");
         } else if (node.store().usage().isFull()) {
             return CompletableFuture.completedFuture(FULL);
+        } else if (node.store().outage().isPresent()) {
+            return CompletableFuture.completedFuture(OUTAGE);
         } else if (node.store().awaitsRepair()) {
             return CompletableFuture.completedFuture("repairs damaged metadata");
         } else if (antiEntropy.informedEpoch() != epoch) {
@@ -136,7 +139,7 @@ public final class RedundancyCheck {
                 stuck.add("no answer from " + member.label());
             } else if (answer.epoch() != view.epoch() || !answer.work().isEmpty()) {
                 String work = answer.epoch() == view.epoch() ? answer.work() : "has not settled " + view;
-                (answer.work().equals(FULL) ? stuck : busy).add(member.label() + " " + work);
+                (Set.of(FULL, OUTAGE).contains(answer.work()) ? stuck : busy).add(member.label() + " " + work);
             }
         }
         return stuck.isEmpty() ? busy.stream().findFirst() : Optional.of(String.join("; ", stuck));

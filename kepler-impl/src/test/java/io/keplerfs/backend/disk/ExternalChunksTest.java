@@ -17,6 +17,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.spi.ChunkStorage;
 import io.keplerfs.spi.DiskFullException;
+import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UnreadableChunkException;
@@ -286,6 +287,7 @@ class ExternalChunksTest {
                 .httpPort(KeplerOptions.NO_HTTP)
                 .seeds(seeds)
                 .chunkStorage(with)
+                .wrapStore(inner -> new ForwardingStore(inner) {})
                 .build());
     }
 
@@ -305,8 +307,14 @@ class ExternalChunksTest {
             storage.down = true;
             bucket.put("cat", BYTES);
             assertThat(bucket.get("cat")).isEqualTo(BYTES);
+            await().atMost(patience).untilAsserted(() -> {
+                assertThat(a.health().reason()).startsWith("on this node, the chunk storage fails in");
+                assertThat(b.health().reason()).isEqualTo("a has an outage of its chunk storage");
+            });
+            assertThat(List.of(a.health(), b.health())).allMatch(health -> health.ready() && !health.redundant());
             storage.down = false;
             await().atMost(patience).until(() -> storage.chunks.containsKey(ID));
+            assertThat(a.awaitRedundant(3, patience)).isTrue();
 
             storage.chunks.put(ID, new byte[BYTES.length]);
             await().atMost(patience).until(() -> {

@@ -16,6 +16,7 @@ final class MapStorage implements ChunkStorage {
     final Set<ChunkId> unreadable = ConcurrentHashMap.newKeySet();
     volatile boolean down;
     volatile boolean full;
+    volatile boolean readOnly;
     volatile long free = Long.MAX_VALUE;
 
     private void connect() {
@@ -27,6 +28,9 @@ final class MapStorage implements ChunkStorage {
     @Override
     public void put(ChunkId id, ByteBuffer bytes) throws IOException {
         connect();
+        if (readOnly) {
+            throw new IOException("the map is read-only");
+        }
         if (full) {
             throw new DiskFullException("the map is full");
         }
