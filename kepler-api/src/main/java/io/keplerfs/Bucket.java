@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Batches;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +11,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -371,6 +373,48 @@ public interface Bucket {
 
     /** Async twin of {@link #delete(String, DeleteOptions)}. */
     CompletableFuture<Boolean> deleteAsync(String key, DeleteOptions options);
+
+    /**
+     * Deletes any number of files with a {@link #deleteBatch}. It tries every key, and then throws the first failure, if there is one.
+     *
+     * @return how many of the files existed
+     */
+    default int deleteAll(Collection<String> keys) throws KeplerException {
+        int deleted = 0;
+        for (DeleteResult result : deleteBatch(keys.stream().map(Deletion::of).toList())) {
+            if (result.failure().isPresent()) {
+                throw result.failure().get();
+            }
+            deleted += result.deleted() ? 1 : 0;
+        }
+        return deleted;
+    }
+
+    /**
+     * Deletes any number of files and versions, up to 128 at a time, so that they share requests and fsyncs. It is no transaction: each
+     * deletion succeeds or fails by itself. Those of one key run in their order.
+     *
+     * @return one result for each deletion, in the same order. <b>Look at their failures</b>, because they are not thrown
+     * @throws IndeterminateException if the thread is interrupted. The deletions that are on their way go on, and no others begin
+     */
+    default List<DeleteResult> deleteBatch(List<Deletion> deletions) throws KeplerException {
+        CompletableFuture<List<DeleteResult>> call =
+                Waiting.withoutCallbackExecutor(this).deleteBatchAsync(deletions);
+        try {
+            return Waiting.forResult(call);
+        } catch (UnavailableException interrupted) {
+            call.cancel(false);
+            throw new IndeterminateException(
+                    "a bulk delete in " + name() + " was interrupted. Some of its files may be deleted",
+                    VersionId.NONE,
+                    interrupted);
+        }
+    }
+
+    /** Async twin of {@link #deleteBatch}. If its future is cancelled, no further deletions begin. */
+    default CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
+        return Batches.run(deletions, Deletion::key, batch -> Deletion.sendAll(batch, this), Runnable::run);
+    }
 
     /** Lists every file with this prefix in its key. See {@link #list(ListOptions)}. */
     default Iterable<FileInfo> list(String prefix) {

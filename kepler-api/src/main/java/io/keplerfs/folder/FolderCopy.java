@@ -168,5 +168,6 @@ final class FolderCopy {
                 removal.deleteExtra(copy);
             }
         }
+        removal.flush();
     }
 }

@@ -5,6 +5,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -118,18 +119,18 @@ public final class FolderOptions {
     }
 
     /**
-     * Sets how many files are on their way at a time.
+     * Sets how many files are on their way at a time. Deletes go in batches, and each batch counts as one.
      *
-     * @param files 1 to {@value #MAX_PARALLELISM}. The default is {@value #DEFAULT_PARALLELISM}
+     * @param files 1 to {@value #MAX_PARALLELISM}. The default is {@value #DEFAULT_PARALLELISM}, and 64 for a restore
      */
     public FolderOptions withParallelism(int files) {
         if (files < 1 || files > MAX_PARALLELISM) {
             throw new IllegalArgumentException("the parallelism is " + files + ", allowed are 1 to " + MAX_PARALLELISM);
         }
-        return with(changed -> changed.parallelism = files);
+        return with(changed -> changed.parallelism = OptionalInt.of(files));
     }
 
-    /** Tells a listener how far the whole call is. The call then counts the files of its source first. */
+    /** Tells a listener how far the whole call is. Except for a restore, it then counts the files of its source first. */
     public FolderOptions withProgress(Consumer<FolderProgress> listener) {
         return with(changed -> changed.progress = Optional.of(listener));
     }
@@ -226,7 +227,11 @@ public final class FolderOptions {
     }
 
     int parallelism() {
-        return values.parallelism;
+        return values.parallelism.orElse(DEFAULT_PARALLELISM);
+    }
+
+    FolderOptions withDefaultParallelism(int files) {
+        return withParallelism(values.parallelism.orElse(files));
     }
 
     Optional<Consumer<FolderProgress>> progress() {
@@ -267,7 +272,7 @@ public final class FolderOptions {
         Optional<Consumer<String>> unmatchedGlobs = Optional.empty();
         boolean trustsTimes;
         boolean followsLinks;
-        int parallelism = DEFAULT_PARALLELISM;
+        OptionalInt parallelism = OptionalInt.empty();
         Optional<Consumer<FolderProgress>> progress = Optional.empty();
         Consumer<FileResult> results = result -> {};
         PutOptions puts = PutOptions.defaults();

@@ -6,7 +6,7 @@ package io.keplerfs.folder;
  *
  * @param doneFiles files that have ended
  * @param totalFiles files of the source when the call began. It can differ from the last {@code doneFiles} if the source changes. -1 for
- *     a purge and for a list of names
+ *     a purge, a restore and a list of names
  * @param doneBytes bytes of the files that have ended, and those that were sent of the others
  * @param totalBytes bytes of all files, or -1 as for {@code totalFiles}
  */

@@ -2,6 +2,7 @@ package io.keplerfs.folder;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflict;
+import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
@@ -24,32 +25,36 @@ final class FolderRemoval {
     private final FolderOptions options;
     private final Folder folder;
     private final Bucket bucket;
+    private final FolderDeletes deletes;
 
     FolderRemoval(FolderRun run, Folder folder) {
         this.run = run;
         this.options = run.options();
         this.folder = folder;
         this.bucket = folder.bucket();
+        this.deletes = new FolderDeletes(run, bucket);
     }
 
     void deleteAll() throws IOException {
         run.count(new StoredFiles(folder, options.filter())::count);
         StoredFiles files = new StoredFiles(folder, options.filter());
         for (FileInfo file = files.next(); file != null; file = files.next()) {
-            run.submit(folder.nameOf(file), file.sizeBytes(), deletion(file));
+            add(folder.nameOf(file), file.sizeBytes(), true, Deletion.of(file.key()));
         }
+        flush();
     }
 
-    /** Deletes a file that the source of a sync lacks. */
-    void deleteExtra(FileInfo file) throws IOException {
-        run.submitExtra(folder.nameOf(file), deletion(file));
+    /** Deletes a file that the source of a sync lacks. The last ones wait for {@link #flush}. */
+    void deleteExtra(FileInfo file) {
+        add(folder.nameOf(file), file.sizeBytes(), false, Deletion.of(file.key()));
     }
 
-    private FolderRun.Task deletion(FileInfo file) {
-        return limited(
-                folder.nameOf(file),
-                file.sizeBytes(),
-                () -> options.dryRun() || bucket.delete(file.key(), options.deleteOptions()));
+    void flush() {
+        deletes.flush();
+    }
+
+    private void add(String name, long sizeBytes, boolean ofSource, Deletion deletion) {
+        deletes.add(new FolderDeletes.Doomed(name, sizeBytes, ofSource, deletion.withOptions(options.deleteOptions())));
     }
 
     /** Counts against the limit once, however many attempts it takes. */
@@ -68,7 +73,12 @@ final class FolderRemoval {
         folder.requireBucket();
         for (String name : names) {
             String key = folder.keyOf(name);
-            if (options.filter().test(name)) {
+            if (!options.filter().test(name)) {
+                continue;
+            }
+            if (!options.dryRun() && options.maxDelete().isEmpty()) {
+                add(name, 0, true, Deletion.of(key));
+            } else {
                 FolderRun.Task delete = limited(
                         name,
                         0,
@@ -82,6 +92,7 @@ final class FolderRemoval {
                                 : delete.run(sent));
             }
         }
+        flush();
     }
 
     private static FileResult result(String name, long sizeBytes, boolean existed) {
@@ -130,13 +141,14 @@ final class FolderRemoval {
                 key.add(version);
                 continue;
             } else if (key != null) {
-                run.start(key::finish);
+                key.submit();
             }
             key = options.filter().test(folder.nameOf(version.file())) ? new KeyPurge(version) : null;
         }
         if (key != null) {
-            run.start(key::finish);
+            key.submit();
         }
+        flush();
     }
 
     /**
@@ -161,7 +173,17 @@ final class FolderRemoval {
             }
         }
 
-        void finish() {
+        /** A key with one version has no order to keep, so it goes with a batch. */
+        void submit() {
+            FileInfo file = newest.file();
+            if (older.isEmpty() && !anyStays && file.notes().hold().equals(Hold.NONE)) {
+                FolderRemoval.this.add(name, file.sizeBytes(), true, Deletion.ofVersion(file.key(), file.version()));
+            } else {
+                run.start(this::finish);
+            }
+        }
+
+        private void finish() {
             removeOlder();
             if (anyStays && newest.marker()) {
                 run.record(FileResult.skipped(name, "the marker stays, because it hides a version that stays"));

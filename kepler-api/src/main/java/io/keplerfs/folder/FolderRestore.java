@@ -116,7 +116,6 @@ final class FolderRestore {
     }
 
     private void submitAll(Folder target, boolean keepsVersions, Present present) throws IOException {
-        run.count(sizes -> forEachKey(past -> sizes.accept(past.sizeBytes())));
         forEachKey(past -> {
             FileInfo current = present.of(past);
             run.submit(past.name(), past.sizeBytes(), sent -> restore(past, target, current, keepsVersions));

@@ -111,11 +111,6 @@ final class FolderRun extends BulkRun {
         start(() -> perform(name, sizeBytes, task));
     }
 
-    /** As {@link #submit}, for a file that only the target has. It is no part of the progress. */
-    void submitExtra(String name, Task task) throws IOException {
-        start(() -> record(attempt(name, task, sent -> {})));
-    }
-
     /** Does a file of the source on this thread. */
     FileResult perform(String name, long sizeBytes, Task task) {
         requireRunning();
@@ -137,13 +132,18 @@ final class FolderRun extends BulkRun {
         try {
             return insist(() -> task.run(sent));
         } catch (IOException failure) {
-            if (failure instanceof UnavailableException
-                    || failure instanceof IndeterminateException
-                    || failure instanceof ForbiddenException
-                    || failure instanceof NotFoundException) {
-                noteRefusal(failure);
-            }
+            noteFailure(failure);
             return FileResult.failed(name, failure);
+        }
+    }
+
+    /** Counts a failure that the other files are likely to meet too. */
+    void noteFailure(IOException failure) {
+        if (failure instanceof UnavailableException
+                || failure instanceof IndeterminateException
+                || failure instanceof ForbiddenException
+                || failure instanceof NotFoundException) {
+            noteRefusal(failure);
         }
     }
 
@@ -166,7 +166,7 @@ final class FolderRun extends BulkRun {
         notifyListener(() -> options.results().accept(result));
     }
 
-    private synchronized void advance(int files, long bytes) {
+    synchronized void advance(int files, long bytes) {
         tell(new FolderProgress(
                 progress.doneFiles() + files,
                 progress.totalFiles(),

@@ -231,5 +231,6 @@ final class FolderUpload {
                                         + opaque.result().reason())));
             }
         }
+        removal.flush();
     }
 }

@@ -29,6 +29,9 @@ import java.util.Optional;
 public final class PastFolder {
     private static final BucketSettings OF_NEW_BUCKET = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
 
+    /** A restore sends no content, so its speed depends on how many keys share a round trip and an fsync. */
+    private static final int PARALLELISM = 64;
+
     private final KeplerCluster cluster;
     private final Folder folder;
     private final String path;
@@ -79,7 +82,8 @@ public final class PastFolder {
     public FolderReport restoreInto(String bucket, FolderOptions options) throws IOException {
         Folder target = Folder.of(cluster.bucket(bucket), path);
         boolean inPlace = bucket.equals(folder.bucket().name());
-        return FolderRun.execute("restore " + this + (inPlace ? "" : " into " + bucket), options, run -> {
+        FolderOptions wide = options.withDefaultParallelism(PARALLELISM);
+        return FolderRun.execute("restore " + this + (inPlace ? "" : " into " + bucket), wide, run -> {
             BucketInfo source = cluster.bucketInfo(folder.bucket().name());
             requireVersions(source, inPlace);
             Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);

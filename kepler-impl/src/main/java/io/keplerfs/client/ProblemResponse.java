@@ -10,7 +10,9 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.access.AccessJson;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -74,6 +76,16 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
                     + text;
         }
         return outcome(request, response, text + " (status " + response.code() + " from " + gateway + ")");
+    }
+
+    /** The exception for one item of a bulk request. Its error has the status and the headers of a response as fields. */
+    static KeplerException ofItem(GatewayRequest request, Response whole, JsonObject error) {
+        Response.Builder alone = whole.newBuilder().code(error.get("status").getAsInt());
+        DeletionJson.HEADERS_OF_ERROR.forEach(
+                (header, field) -> AccessJson.text(error, field).ifPresent(value -> alone.header(header, value)));
+        String type = AccessJson.required(error, "type").replace(TYPE_PREFIX, "");
+        String detail = AccessJson.required(error, "detail");
+        return new ProblemResponse(true, type, detail).outcome(request, alone.build(), detail);
     }
 
     /** Whether the gateway has no such call. One of a newer release may have it. */

@@ -9,6 +9,8 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -29,6 +31,7 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.work.Batches;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -196,6 +199,17 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         return client.write(
                 () -> requests.delete("delete " + name + "/" + key, () -> ApiUrls.file(name, key), options),
                 response -> "true".equals(response.header("X-Kepler-Deleted")));
+    }
+
+    @Override
+    public CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
+        RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
+        RemoteDeletes bulk = new RemoteDeletes(name, requests, client, pooled::deleteEach);
+        return Batches.run(deletions, Deletion::key, bulk::send, Runnable::run);
+    }
+
+    private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {
+        return Bucket.super.deleteBatchAsync(batch);
     }
 
     @Override

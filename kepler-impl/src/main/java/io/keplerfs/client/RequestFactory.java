@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
@@ -12,6 +13,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.json.DeletionJson;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.json.UsageJson;
 import io.keplerfs.values.NodeId;
@@ -19,6 +21,7 @@ import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -316,6 +319,28 @@ final class RequestFactory {
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
             return GatewayRequest.write(what, request(url, headers).delete().build(), version, true, options.timeout());
+        });
+    }
+
+    Deletion withId(Deletion deletion) {
+        DeleteOptions options = deletion.options();
+        return options.version().isPresent() ? deletion : deletion.withOptions(options.withVersion(newVersion()));
+    }
+
+    /** @param batch not empty, and {@linkplain #withId with ids} */
+    GatewayRequest deleteBatch(String bucket, List<Deletion> batch) throws InvalidRequestException {
+        return checked("delete " + batch.size() + " files in " + bucket, what -> {
+            HttpUrl.Builder url = ApiUrls.ofBucket("v1/deletes/", bucket).newBuilder();
+            if (batch.stream().anyMatch(DeletionJson::overridesHold)) {
+                parameter(url, "overrideHold", "true");
+            }
+            Duration timeout = Collections.max(
+                    batch.stream().map(one -> one.options().timeout()).toList());
+            Request request = request(url, headers(timeout).add(GatewayRequest.FIRST_ATTEMPT, "true"))
+                    .post(body(DeletionJson.request(batch)))
+                    .build();
+            return GatewayRequest.write(
+                    what, request, batch.get(0).options().version().orElseThrow(), true, timeout);
         });
     }
 

@@ -4,6 +4,8 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -24,6 +26,7 @@ import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.write.FileJoiner;
+import io.keplerfs.work.Batches;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -182,6 +185,17 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
             DeleteOptions left = options.withTimeout(demand.timeLeft(services.loop, begunNanos));
             return services.writer.delete(name, key, left, version, patience);
         });
+    }
+
+    /** Only the end of the whole call needs a thread for callbacks. */
+    @Override
+    public CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
+        EmbeddedBucket direct = new EmbeddedBucket(name, services, async.direct());
+        return Batches.run(deletions, Deletion::key, direct::deleteEach, async.completion());
+    }
+
+    private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {
+        return Bucket.super.deleteBatchAsync(batch);
     }
 
     @Override

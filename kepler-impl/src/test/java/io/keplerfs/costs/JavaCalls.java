@@ -14,6 +14,7 @@ import io.keplerfs.Conflict;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -177,6 +178,14 @@ final class JavaCalls {
                 prepared("Bucket.delete", node -> {
                     String key = node.newFile();
                     return () -> node.box.delete(key);
+                }),
+                prepared("Bucket.deleteAll", node -> {
+                    List<String> keys = List.of(node.newFile(), node.newFile());
+                    return () -> node.box.deleteAll(keys);
+                }),
+                prepared("Bucket.deleteBatch", node -> {
+                    Deletion old = Deletion.ofVersion("key", node.oldVersion());
+                    return () -> node.history.deleteBatch(List.of(old));
                 }),
                 call("Bucket.get", node -> node.box.get("file")),
                 call("Bucket.get, of many versions", node -> node.history.get("key")),

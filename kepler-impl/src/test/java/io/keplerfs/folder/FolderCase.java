@@ -8,9 +8,11 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -146,7 +149,15 @@ abstract class FolderCase {
     Folder disturbed(String method, Interference interference) {
         Object proxy = Proxy.newProxyInstance(
                 Bucket.class.getClassLoader(), new Class<?>[] {Bucket.class}, (self, called, arguments) -> {
-                    if (called.getName().equals(method)) {
+                    if (called.getName().startsWith("deleteBatch")) {
+                        return InvocationHandler.invokeDefault(self, called, arguments);
+                    } else if (called.getName().equals("deleteAsync") && method.equals("delete")) {
+                        try {
+                            interference.before(String.valueOf(arguments[0]));
+                        } catch (KeplerException failure) {
+                            return CompletableFuture.failedFuture(failure);
+                        }
+                    } else if (called.getName().equals(method)) {
                         interference.before(String.valueOf(arguments[0]));
                     }
                     try {

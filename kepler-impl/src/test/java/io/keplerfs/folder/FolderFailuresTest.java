@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
@@ -99,6 +100,21 @@ class FolderFailuresTest extends FolderCase {
         });
 
         assertThat(busy.upload(write(work, numbers(40))).transferred()).isEqualTo(40);
+    }
+
+    @Test
+    void onlyTheDeletesOfABatchThatABusyNodeRefusesAreSentAgain() throws IOException {
+        store("top/a", "top/b", "top/c");
+        List<String> sent = new CopyOnWriteArrayList<>();
+        Folder busy = disturbed("delete", key -> {
+            sent.add(key);
+            if (sent.size() == 2) {
+                throw new UnavailableException("busy", Duration.ZERO, null);
+            }
+        });
+
+        assertThat(busy.delete(List.of("a", "b", "c")).deleted()).isEqualTo(3);
+        assertThat(sent).containsExactly("top/a", "top/b", "top/c", "top/b");
     }
 
     @Test

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "A workload is a file size such as 100B, 4KiB, 1MB or 1GB, and any of these settings:",
-            "  ops=put,get,...          the steps of a run: put, get, copy, list, delete. Default: all but copy",
+            "  ops=put,get,...          the steps: put, get, list and delete (the default), copy, bulk-delete",
             "  clients=N  listers=N     concurrent requests, and concurrent listings. Default: 1",
             "  time=5s  warmup=20s      duration of each step in a run, and in the warm-up",
             "  files=N                  put exactly N files in a run, however long it takes",

@@ -135,10 +135,7 @@ final class BenchTarget {
     Timings step(Workload workload, Operation operation, Duration time, StopSignal stop) throws InterruptedException {
         Pace pace = operation == Operation.PUT && workload.files() > 0
                 ? Pace.counted(workload.files(), workload.rate())
-                : new Pace(
-                        operation == Operation.DELETE ? files().remaining() : Pace.MAX_REQUESTS,
-                        time.toNanos(),
-                        workload.rate());
+                : new Pace(files().mostRequests(operation), time.toNanos(), workload.rate());
         Timings timings = new Load(pace, timeout, stop::isRaised)
                 .run(clients(workload.clientsOf(operation)), () -> files().request(operation, workload.consistency()));
         stop.throwIfRaised();

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * are in random order, because ascending names would flatter every index.
  */
 final class FileSet {
+    /** The most that DeleteObjects takes. */
+    private static final int BULK = 1000;
+
     private final long id = new SecureRandom().nextLong();
     private final String prefix = "bench-" + HexFormat.of().toHexDigits(id) + "/";
     private final long sizeBytes;
@@ -49,6 +53,14 @@ final class FileSet {
         return names() - deletes.get();
     }
 
+    long mostRequests(Operation operation) {
+        return switch (operation) {
+            case DELETE -> remaining();
+            case BULK_DELETE -> (remaining() + BULK - 1) / BULK;
+            case PUT, GET, COPY, LIST -> Pace.MAX_REQUESTS;
+        };
+    }
+
     private long names() {
         return keys == 0 ? puts.get() : Math.min(keys, puts.get());
     }
@@ -74,7 +86,22 @@ final class FileSet {
             case COPY -> copyRequest();
             case LIST -> new Listing(consistency);
             case DELETE -> (client, number) -> write(deletes, client::delete);
+            case BULK_DELETE -> (client, number) -> deleteBulk(client);
         };
+    }
+
+    /** Each file counts as one operation. */
+    private int deleteBulk(Client client) throws IOException {
+        long first = deletes.getAndUpdate(sent -> Math.min(names(), sent + BULK));
+        List<Long> numbers =
+                LongStream.range(first, Math.min(names(), first + BULK)).boxed().toList();
+        try {
+            client.deleteAll(numbers.stream().map(number -> file(number).key()).toList());
+            return numbers.size();
+        } catch (IOException | RuntimeException failure) {
+            uncertain.addAll(numbers);
+            throw failure;
+        }
     }
 
     /** The file of the put with this number. */

@@ -8,14 +8,15 @@ enum Operation {
     GET,
     COPY,
     LIST,
-    DELETE;
+    DELETE,
+    BULK_DELETE;
 
     String word() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     boolean writes() {
-        return this == PUT || this == COPY || this == DELETE;
+        return this == PUT || this == COPY || this == DELETE || this == BULK_DELETE;
     }
 
     boolean movesContent() {

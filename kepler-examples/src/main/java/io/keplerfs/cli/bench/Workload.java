@@ -78,10 +78,14 @@ record Workload(
     private static List<Operation> operations(Description line) {
         List<String> words = line.list("ops").stream().map(Words::keyword).toList();
         List<Operation> chosen = Stream.of(Operation.values())
-                .filter(operation -> words.isEmpty() ? operation != Operation.COPY : words.contains(operation.word()))
+                .filter(operation -> words.isEmpty()
+                        ? operation != Operation.COPY && operation != Operation.BULK_DELETE
+                        : words.contains(operation.word()))
                 .toList();
         if (chosen.size() < words.size()) {
-            throw line.invalid("ops takes put, get, copy, list and delete, each at most once");
+            throw line.invalid("ops takes put, get, copy, list, delete and bulk-delete, each at most once");
+        } else if (chosen.containsAll(List.of(Operation.DELETE, Operation.BULK_DELETE))) {
+            throw line.invalid("delete would leave no files for bulk-delete. Give each a workload of its own");
         }
         return chosen;
     }

@@ -22,7 +22,8 @@ final class FolderFlags {
     @Option(
             names = "--parallel",
             paramLabel = "N",
-            description = "Files of the folder at a time. Default: " + FolderOptions.DEFAULT_PARALLELISM + ".")
+            description = "Files of the folder at a time. Default: " + FolderOptions.DEFAULT_PARALLELISM
+                    + ", and 64 for a restore.")
     private Optional<Integer> parallel = Optional.empty();
 
     /** An empty name is mostly an unset variable of a script, and must not mean the current directory. */
@@ -76,9 +77,8 @@ final class FolderFlags {
     }
 
     FolderOptions options() {
-        FolderOptions options = FolderOptions.defaults()
-                .withFilter(globs.filter())
-                .withParallelism(parallel.orElse(FolderOptions.DEFAULT_PARALLELISM));
+        FolderOptions filtered = FolderOptions.defaults().withFilter(globs.filter());
+        FolderOptions options = parallel.map(filtered::withParallelism).orElse(filtered);
         return dryRun ? options.withDryRun() : options;
     }
 }

@@ -2,7 +2,6 @@ package io.keplerfs.files.lookup;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.common.collect.Lists;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ListOptions;
@@ -11,6 +10,7 @@ import io.keplerfs.VersionPage;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -33,8 +34,14 @@ import java.util.function.Supplier;
 public final class VersionLister {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
-    /** Registers that are read at a time. Most have less than 64 KiB. */
-    private static final int READ_TOGETHER = 16;
+    /** The most registers that are read at a time. */
+    private static final int READ_TOGETHER = 128;
+
+    /** The most bytes that are expected of these registers. A listing does not tell their sizes, so the largest one so far counts. */
+    private static final int BYTES_TOGETHER = 2 << 20;
+
+    /** What is expected of a register before any was read. */
+    private static final int USUAL_BYTES = 64 << 10;
 
     private final CurrentVersionReader current;
     private final Loop loop;
@@ -51,6 +58,7 @@ public final class VersionLister {
     private final List<String> prefixes = new ArrayList<>();
     private Optional<String> last = Optional.empty();
     private Optional<VersionId> lastVersion = Optional.empty();
+    private final AtomicInteger largestRegister = new AtomicInteger();
     private int weight;
     private boolean overflowed;
 
@@ -152,15 +160,35 @@ public final class VersionLister {
         }
         int limit = options.pageSize() + 1 - versions.size() - prefixes.size();
         return reader.list(record.space(bucket), record.shards(), fold, after, limit, false, TIMEOUT)
-                .thenCompose(found -> loop.forEach(Lists.partition(found.entries(), READ_TOGETHER), this::addEntries)
-                        .thenApply(added -> found.next()))
+                .thenCompose(found -> addEntries(found.entries()).thenApply(added -> found.next()))
                 .thenCompose(Futures.ifPresent(key -> addKeys(fold.beyond(key))));
     }
 
     private CompletableFuture<Void> addEntries(List<ListResult.Entry> entries) {
+        if (overflowed || entries.isEmpty()) {
+            return completedFuture(null);
+        }
+        int count = countTogether(entries);
         List<Supplier<CompletableFuture<?>>> steps =
-                overflowed ? List.of() : entries.stream().map(this::prepare).toList();
-        return loop.forEach(steps, Supplier::get);
+                entries.subList(0, count).stream().map(this::prepare).toList();
+        return loop.forEach(steps, Supplier::get)
+                .thenComposeAsync(added -> addEntries(entries.subList(count, entries.size())), loop::execute);
+    }
+
+    /** Small files lie in their register, so a key whose newest version is large for one is expected to have two of them. */
+    private int countTogether(List<ListResult.Entry> entries) {
+        int largest = largestRegister.get() == 0 ? USUAL_BYTES : largestRegister.get();
+        long bytes = 0;
+        int count = 0;
+        while (count < Math.min(READ_TOGETHER, entries.size()) && bytes < BYTES_TOGETHER) {
+            ListResult.Entry entry = entries.get(count++);
+            if (fold.of(entry.key()).isEmpty()) {
+                long newest =
+                        HistoryFormat.listed(entry.value()).newest().manifest().sizeBytes();
+                bytes += Math.max(largest, newest <= USUAL_BYTES ? 2 * newest : 0);
+            }
+        }
+        return count;
     }
 
     /** Begins to read what the entry needs, and returns the step that adds it. */
@@ -171,9 +199,23 @@ public final class VersionLister {
         }
         RegisterKey register = record.registerOf(bucket, entry.key());
         HistoryFormat.Listed listed = HistoryFormat.listed(entry.value());
-        CompletableFuture<History> history =
-                listed.hasOlder() ? read(register) : completedFuture(new History(List.of(listed.newest())));
+        CompletableFuture<History> history = listed.hasOlder()
+                ? readListed(register, entry.value())
+                : completedFuture(new History(List.of(listed.newest())));
         return () -> history.thenCompose(found -> addHistory(register, found, page -> true, version -> true));
+    }
+
+    /** An owner mostly has the very value that the listing has found. Then no other node is asked. */
+    private CompletableFuture<History> readListed(RegisterKey register, RegisterValue listed) {
+        return current.local(register)
+                .exceptionally(unreadable -> RegisterValue.NONE)
+                .thenCompose(own -> own.id().equals(listed.id()) && own.time() == listed.time()
+                        ? completedFuture(own)
+                        : current.newest(register, TIMEOUT))
+                .thenApply(value -> {
+                    largestRegister.accumulateAndGet(value.payload().length, Math::max);
+                    return History.of(value);
+                });
     }
 
     private CompletableFuture<History> read(RegisterKey register) {

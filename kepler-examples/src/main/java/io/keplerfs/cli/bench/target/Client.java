@@ -35,6 +35,9 @@ public interface Client extends Closeable {
 
     void delete(BenchFile file) throws IOException;
 
+    /** Deletes up to 1,000 files with one request, and fails unless all are gone. */
+    void deleteAll(List<String> keys) throws IOException;
+
     /** Closes the connection. The next request opens a new one. */
     @Override
     void close() throws IOException;

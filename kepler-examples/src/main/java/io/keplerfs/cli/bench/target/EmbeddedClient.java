@@ -11,6 +11,7 @@ import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** Calls the blocking Java API of a node in this process. */
 public final class EmbeddedClient implements Client {
@@ -76,6 +77,11 @@ public final class EmbeddedClient implements Client {
     @Override
     public void delete(BenchFile file) throws IOException {
         bucket.delete(file.key());
+    }
+
+    @Override
+    public void deleteAll(List<String> keys) throws IOException {
+        bucket.deleteAll(keys);
     }
 
     @Override

@@ -26,6 +26,14 @@ interface HttpApi {
 
     Copy copy(String from, String to);
 
+    /** @param headers each with its line end */
+    record BulkDelete(String path, String headers, String body) {}
+
+    BulkDelete bulkDelete(List<String> keys);
+
+    /** How many files the answer to a bulk delete reports without an error. */
+    int countDeleted(String body);
+
     String listPath(String prefix, String next, Consistency consistency);
 
     Client.Page parsePage(String body);

@@ -2,6 +2,7 @@ package io.keplerfs.cli.bench.target;
 
 import io.keplerfs.Consistency;
 import io.keplerfs.Credentials;
+import java.util.List;
 
 /** The requests of docs/reference/http.md. */
 final class NativeApi implements HttpApi {
@@ -36,6 +37,20 @@ final class NativeApi implements HttpApi {
 
     private String file(String key) {
         return "{\"bucket\":\"" + bucket + "\",\"key\":\"" + key + "\"}";
+    }
+
+    @Override
+    public BulkDelete bulkDelete(List<String> keys) {
+        return new BulkDelete(
+                "/v1/deletes/" + bucket,
+                "Content-Type: application/json\r\n",
+                "{\"files\":[\"" + String.join("\",\"", keys) + "\"]}");
+    }
+
+    @Override
+    public int countDeleted(String body) {
+        return HttpApi.between(body, "\"key\":\"", '"').size()
+                - HttpApi.between(body, "\"error\":", '{').size();
     }
 
     @Override

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keplerfs.Consistency;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Calls a server over HTTP, with the same code for every {@link HttpApi}. After a failure the caller closes it. */
@@ -81,6 +82,22 @@ final class RemoteClient implements Client {
     @Override
     public void delete(BenchFile file) throws IOException {
         request("DELETE", api.filePath(file.key(), Consistency.QUORUM)).receive(DISCARD);
+    }
+
+    @Override
+    public void deleteAll(List<String> keys) throws IOException {
+        HttpApi.BulkDelete delete = api.bulkDelete(keys);
+        byte[] body = delete.body().getBytes(UTF_8);
+        HttpConnection connection = connection();
+        connection.send(
+                head("POST", delete.path(), delete.headers() + "Content-Length: " + body.length + "\r\n", ""),
+                ByteBuffer.wrap(body));
+        // The status is 200 even if every file has failed.
+        String answer = connection.receiveText();
+        int deleted = api.countDeleted(answer);
+        if (deleted != keys.size()) {
+            throw new IOException("the bulk delete has deleted " + deleted + " of " + keys.size() + " files");
+        }
     }
 
     String getText(String path) throws IOException {

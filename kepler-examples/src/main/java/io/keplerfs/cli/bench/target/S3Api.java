@@ -1,7 +1,13 @@
 package io.keplerfs.cli.bench.target;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.keplerfs.Consistency;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -51,6 +57,25 @@ final class S3Api implements HttpApi {
     @Override
     public Copy copy(String from, String to) {
         return new Copy("PUT", filePath(to, Consistency.QUORUM), "", filePath(from, Consistency.QUORUM));
+    }
+
+    @Override
+    public BulkDelete bulkDelete(List<String> keys) {
+        String body = "<Delete><Object><Key>" + String.join("</Key></Object><Object><Key>", keys)
+                + "</Key></Object></Delete>";
+        try {
+            String md5 = Base64.getEncoder()
+                    .encodeToString(MessageDigest.getInstance("MD5").digest(body.getBytes(UTF_8)));
+            return new BulkDelete(
+                    "/" + bucket + "?delete=", "Content-Type: application/xml\r\nContent-MD5: " + md5 + "\r\n", body);
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException("DeleteObjects needs MD5, which this Java lacks", missing);
+        }
+    }
+
+    @Override
+    public int countDeleted(String body) {
+        return HttpApi.between(body, "<Deleted>", '<').size();
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 /** Logs each call of an operator, each change of a bucket, each new link and each refused caller. Thread-safe. */
 record AuditLog(AuditWriter writer, GatewayAccess access) {
     private static final Set<Integer> REFUSED = Set.of(401, 403, 421);
+    private static final int LONGEST_KEY = 1024;
 
     void record(Exchange exchange, int status) {
         Consumer<JsonObject> details = line -> describe(exchange, status, line);
@@ -25,7 +26,15 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
         } else if (exchange.needs(Permission.SIGN_LINK) && status == 201) {
             writer.writeLimited("link", exchange, who(exchange), details);
         } else if (exchange.admitted && isWanted(exchange)) {
-            writer.write(exchange, who(exchange), details);
+            if (exchange.items.isEmpty()) {
+                writer.write(exchange, who(exchange), details);
+            }
+            for (Exchange.Item item : exchange.items) {
+                writer.write(exchange, who(exchange), details.andThen(line -> {
+                    line.addProperty("key", Ascii.truncate(item.key(), LONGEST_KEY, "..."));
+                    line.addProperty("status", item.status().orElse(status));
+                }));
+            }
         }
     }
 

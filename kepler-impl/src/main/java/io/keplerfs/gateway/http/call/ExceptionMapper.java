@@ -45,7 +45,7 @@ public final class ExceptionMapper {
         return internal(call, outcome);
     }
 
-    private static Problem known(KeplerException failure) {
+    public static Problem known(KeplerException failure) {
         String detail = String.valueOf(failure.getMessage());
         if (failure instanceof NotFoundException) {
             return new Problem(HttpResponseStatus.NOT_FOUND, "not-found", "Not found", detail);

@@ -60,6 +60,12 @@ public final class Exchange extends WebExchange {
     /** The first files that a copy reads, for the audit log. */
     public volatile List<String> sources = List.of();
 
+    /** The files of a bulk request. The audit log has a line for each. */
+    public volatile List<Item> items = List.of();
+
+    /** @param status empty until the file has an outcome of its own */
+    public record Item(String key, Optional<Integer> status) {}
+
     /** Whether the caller may make this request. */
     public volatile boolean admitted;
 

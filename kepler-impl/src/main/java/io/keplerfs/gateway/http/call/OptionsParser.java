@@ -101,6 +101,25 @@ public final class OptionsParser {
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
     }
 
+    /** The options that all files of a bulk delete share. */
+    public static DeleteOptions deleteBatch(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        refuseDates(headers);
+        for (CharSequence name :
+                List.of(HttpHeaderNames.IF_MATCH, HttpHeaderNames.IF_NONE_MATCH, FENCING_HEADER, VERSION_HEADER)) {
+            if (headers.contains(name)) {
+                throw RefusedRequestException.invalid(name
+                        + " fits only one file. In a bulk delete, each file has its condition and its id in the body");
+            }
+        }
+        return DeleteOptions.defaults()
+                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
+                .withTimeout(timeout(headers));
+    }
+
+    public static boolean isFirstAttempt(HttpHeaders headers) throws RefusedRequestException {
+        return single(headers, FIRST_ATTEMPT_HEADER, Words::truth).orElse(false);
+    }
+
     /** Options of a listing, without its delimiter and consistency. */
     public static ListOptions page(QueryParameters query) throws RefusedRequestException {
         ListOptions options =
@@ -186,7 +205,7 @@ public final class OptionsParser {
     private static <O> O withVersion(
             O options, HttpHeaders headers, Function<VersionId, O> newWrite, Function<VersionId, O> retry)
             throws RefusedRequestException {
-        boolean first = single(headers, FIRST_ATTEMPT_HEADER, Words::truth).orElse(false);
+        boolean first = isFirstAttempt(headers);
         Optional<O> version =
                 single(headers, VERSION_HEADER, text -> (first ? newWrite : retry).apply(VersionId.parse(text)));
         if (first && version.isEmpty()) {

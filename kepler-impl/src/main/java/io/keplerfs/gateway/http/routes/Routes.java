@@ -80,6 +80,7 @@ public final class Routes {
                 new Route("GET", "/v1/files/{bucket}/{key}", READ_OR_LINK, noBody(downloads::serve)),
                 new Route("PUT", "/v1/files/{bucket}/{key}", WRITE_OR_LINK, new FileUpload(gateway)::begin),
                 new Route("DELETE", "/v1/files/{bucket}/{key}", WRITE, noBody(files::delete)),
+                new Route("POST", "/v1/deletes/{bucket}", WRITE, longJson(DeleteRoute::serve)),
                 new Route("GET", "/v1/versions/{bucket}", READ, noBody(versions::list)),
                 new Route("GET", "/v1/notes/{bucket}/{key}", READ, noBody(versions::notes)),
                 new Route("PUT", "/v1/notes/{bucket}/{key}", WRITE, longJson(versions::replaceNotes)),

@@ -29,7 +29,7 @@ import java.util.Optional;
 
 /** Lists and removes versions, and serves their notes. Thread-safe, and never blocks. */
 record VersionRoutes(Admission admission) {
-    private static final String OVERRIDE_HOLD = "overrideHold";
+    static final String OVERRIDE_HOLD = "overrideHold";
 
     /** The version that the request names. */
     static Optional<VersionId> version(QueryParameters query) throws RefusedRequestException {
@@ -67,7 +67,7 @@ record VersionRoutes(Admission admission) {
     }
 
     /** A key without the right to read learns nothing of the content. */
-    private static FileVersion shownToWriter(Exchange exchange, FileVersion version) {
+    static FileVersion shownToWriter(Exchange exchange, FileVersion version) {
         FileInfo file = version.file();
         if (exchange.caller.rights().allows(Right.READ, file.bucket())) {
             return version;
@@ -115,7 +115,7 @@ record VersionRoutes(Admission admission) {
         });
     }
 
-    private static boolean overridesHold(Exchange exchange) throws RefusedRequestException {
+    static boolean overridesHold(Exchange exchange) throws RefusedRequestException {
         boolean overrides = exchange.target.query().value(OVERRIDE_HOLD, false, Words::truth);
         if (overrides) {
             new NoteRights(exchange.caller, exchange.target.bucket()).requireAll("overriding a hold");

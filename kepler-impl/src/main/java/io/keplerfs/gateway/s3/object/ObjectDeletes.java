@@ -2,7 +2,10 @@ package io.keplerfs.gateway.s3.object;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
 import io.keplerfs.FileVersion;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.wire.Xml;
@@ -18,14 +21,14 @@ import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Batches;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Serves DeleteObject and DeleteObjects. */
 public final class ObjectDeletes {
@@ -34,9 +37,6 @@ public final class ObjectDeletes {
 
     /** What a key and its result hold in memory, at least. */
     private static final int BYTES_PER_KEY = 256;
-
-    /** Deletes of one request that run at a time. They share the fsyncs of their owners. */
-    private static final int PARALLEL = 16;
 
     /**
      * One key of a request.
@@ -78,7 +78,8 @@ public final class ObjectDeletes {
 
     public static void deleteOne(Call call) {
         Target target = Target.of(call.request());
-        call.then(delete(call, target), marker -> {
+        Deletion deletion = deletionOf(call, target);
+        call.then(finish(call, target, deletion, deletion.sendTo(call.bucket())), marker -> {
             Reply reply = Replies.noContent();
             marker.ifPresent(id -> reply.headers().set(ObjectName.DELETE_MARKER, "true"));
             marker.or(target::versionId).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
@@ -111,92 +112,106 @@ public final class ObjectDeletes {
     }
 
     /**
-     * Each delete begins when the one {@link #PARALLEL} places before it has ended. They go in the order of their version ids, which
-     * begin with their time, so that each page of a history is opened once. The results keep the order of the request.
+     * The deletes go in the order of their version ids, which begin with their time, so that each page of a history is opened once. The
+     * results keep the order of the request.
      */
     private static CompletableFuture<List<Xml>> deleteAll(Call call, List<Target> targets) {
         List<Integer> oldestFirst = IntStream.range(0, targets.size())
                 .boxed()
                 .sorted(Comparator.comparing(at -> targets.get(at).versionId.orElse("")))
                 .toList();
-        List<CompletableFuture<Xml>> begun = new ArrayList<>();
-        SortedMap<Integer, CompletableFuture<Xml>> results = new TreeMap<>();
-        for (int at : oldestFirst) {
-            Target target = targets.get(at);
-            CompletableFuture<?> turn =
-                    begun.size() < PARALLEL ? completedFuture(target) : begun.get(begun.size() - PARALLEL);
-            CompletableFuture<Xml> result = turn.thenCompose(ended -> deleteListed(call, target))
-                    .exceptionally(failure -> error(target, call.exchange().explain(failure)));
-            begun.add(result);
-            results.put(at, result);
+        List<Target> sorted = oldestFirst.stream().map(targets::get).toList();
+        return Batches.run(sorted, Target::key, batch -> deleteBatch(call, batch), Runnable::run)
+                .thenApply(results -> IntStream.range(0, results.size())
+                        .boxed()
+                        .sorted(Comparator.comparing(oldestFirst::get))
+                        .map(results::get)
+                        .toList());
+    }
+
+    /** The ids of markers are made only now, because a write with an old id needs a second round. */
+    private static CompletableFuture<List<Xml>> deleteBatch(Call call, List<Target> batch) {
+        CompletableFuture<List<DeleteResult>> sent = new CompletableFuture<>();
+        List<Deletion> allowed = new ArrayList<>();
+        List<CompletableFuture<Xml>> results = new ArrayList<>();
+        for (Target target : batch) {
+            results.add(completedFuture(target)
+                    .thenCompose(listed -> {
+                        call.permissions().checkDelete(target.key, target.versionId);
+                        call.permissions().checkMayCompare(target.key, target.etag);
+                        Deletion deletion = deletionOf(call, target);
+                        int at = allowed.size();
+                        allowed.add(deletion);
+                        return call.onEventLoop(finish(call, target, deletion, sent.thenApply(all -> all.get(at))));
+                    })
+                    .handle((marker, failure) -> result(call, target, marker, failure)));
         }
-        return CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done ->
-                        results.values().stream().map(CompletableFuture::join).toList());
+        call.onEventLoop(call.bucket().deleteBatchAsync(allowed))
+                .thenApply(sent::complete)
+                .exceptionally(sent::completeExceptionally);
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
     }
 
-    private static CompletableFuture<Xml> deleteListed(Call call, Target target) {
-        call.permissions().checkDelete(target.key, target.versionId);
-        call.permissions().checkMayCompare(target.key, target.etag);
+    private static Xml result(Call call, Target target, Optional<String> marker, @Nullable Throwable failure) {
+        if (failure != null) {
+            S3Exception error = call.exchange().explain(failure);
+            return target.toXml("Error").with("Code", error.error().code()).with("Message", error.getMessage());
+        }
         // The answer keeps the client waiting, so each delete that succeeds gives the next ones more time.
-        return call.onEventLoop(delete(call, target))
-                .thenApply(marker -> {
-                    call.exchange().patience().countFromNextCommit();
-                    return marker;
-                })
-                .thenApply(marker -> target.toXml("Deleted")
-                        .with("DeleteMarker", marker.isPresent() ? "true" : null)
-                        .with("DeleteMarkerVersionId", marker.orElse(null)));
+        call.exchange().patience().countFromNextCommit();
+        return target.toXml("Deleted")
+                .with("DeleteMarker", marker.isPresent() ? "true" : null)
+                .with("DeleteMarkerVersionId", marker.orElse(null));
     }
 
-    private static Xml error(Target target, S3Exception error) {
-        return target.toXml("Error").with("Code", error.error().code()).with("Message", error.getMessage());
-    }
-
-    /** Completes with the id of the delete marker that was added or removed, if any. */
-    private static CompletableFuture<Optional<String>> delete(Call call, Target target) {
+    private static Deletion deletionOf(Call call, Target target) {
         if (target.comparesMore || (target.etag.isPresent() && target.versionId.isPresent())) {
             throw S3Error.NOT_IMPLEMENTED.because("a delete can only compare the ETag of the current version");
         }
-        CompletableFuture<Optional<String>> deleted = target.versionId.isPresent()
-                ? deleteVersion(call, target.key, BucketVersioning.parseId(target.versionId.get()))
-                : deleteCurrent(call, target)
-                        .exceptionallyCompose(
-                                Writes.explainCondition(call, target.key, target.etag.isPresent() ? "If-Match" : ""));
-        return deleted.exceptionallyCompose(Failures.as(
-                NotFoundException.class,
-                target.etag.isPresent() ? S3Error.NO_SUCH_KEY : S3Error.NO_SUCH_BUCKET,
-                "there is nothing to delete"));
-    }
-
-    private static CompletableFuture<Optional<String>> deleteCurrent(Call call, Target target) {
         DeleteOptions any = DeleteOptions.defaults();
+        if (target.versionId.isPresent()) {
+            return Deletion.ofVersion(target.key, BucketVersioning.parseId(target.versionId.get()))
+                    .withOptions(call.permissions().bypassesGovernance(target.key) ? any.withHoldOverridden() : any);
+        }
         DeleteOptions options = target.etag
                 .map(ETag::toTag)
                 .map(tag -> tag.equals("*") ? any.withIfPresent() : any.withIfTag(tag))
                 .orElse(any);
-        return switch (call.bucketInfo().settings().versioning()) {
-            case OFF -> deleteCurrent(call, target.key, options, Optional.empty());
-            case SUSPENDED -> deleteCurrent(call, target.key, options, Optional.of(BucketVersioning.NULL_ID));
-            case ON -> {
-                VersionId id = call.context().newVersionId();
-                yield deleteCurrent(call, target.key, options.withVersion(id), Optional.of(id.toString()));
-            }
-        };
+        boolean needsId = call.bucketInfo().settings().versioning() == BucketSettings.Versioning.ON;
+        return Deletion.of(target.key)
+                .withOptions(needsId ? options.withVersion(call.context().newVersionId()) : options);
     }
 
-    private static CompletableFuture<Optional<String>> deleteCurrent(
-            Call call, String key, DeleteOptions options, Optional<String> marker) {
-        return RepeatedWrite.delete(call, options, attempt -> call.bucket().deleteAsync(key, attempt))
-                .thenApply(existed -> marker);
-    }
-
-    private static CompletableFuture<Optional<String>> deleteVersion(Call call, String key, VersionId version) {
-        DeleteOptions plain = DeleteOptions.defaults();
-        DeleteOptions options = call.permissions().bypassesGovernance(key) ? plain.withHoldOverridden() : plain;
+    /** Repeats a first attempt that stays in doubt. Completes with the id of the delete marker that was added or removed, if any. */
+    private static CompletableFuture<Optional<String>> finish(
+            Call call, Target target, Deletion deletion, CompletableFuture<DeleteResult> first) {
         return RepeatedWrite.delete(
-                        call, options, attempt -> call.bucket().versions().deleteAsync(key, version, attempt))
-                .thenApply(removed ->
-                        removed.filter(FileVersion::marker).map(marker -> BucketVersioning.idOf(marker.file())));
+                        call,
+                        deletion.options(),
+                        attempt -> (attempt.isRetry()
+                                        ? deletion.withOptions(attempt).sendTo(call.bucket())
+                                        : first)
+                                .thenCompose(result -> result.failure()
+                                        .map(CompletableFuture::<DeleteResult>failedFuture)
+                                        .orElseGet(() -> completedFuture(result))))
+                .thenApply(result -> markerOf(call, result))
+                .exceptionallyCompose(
+                        Writes.explainCondition(call, target.key, target.etag.isPresent() ? "If-Match" : ""))
+                .exceptionallyCompose(Failures.as(
+                        NotFoundException.class,
+                        target.etag.isPresent() ? S3Error.NO_SUCH_KEY : S3Error.NO_SUCH_BUCKET,
+                        "there is nothing to delete"));
+    }
+
+    private static Optional<String> markerOf(Call call, DeleteResult result) {
+        if (result.deletion().version().isPresent()) {
+            return result.removed().filter(FileVersion::marker).map(marker -> BucketVersioning.idOf(marker.file()));
+        }
+        return switch (call.bucketInfo().settings().versioning()) {
+            case OFF -> Optional.empty();
+            case SUSPENDED -> Optional.of(BucketVersioning.NULL_ID);
+            case ON -> result.deletion().options().version().map(VersionId::toString);
+        };
     }
 }

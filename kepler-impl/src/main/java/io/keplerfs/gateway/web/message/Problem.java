@@ -74,14 +74,18 @@ public record Problem(
         return new Problem(status, type, title, detail, headers, with(fields, name, value));
     }
 
-    public Reply reply() {
+    public JsonObject toJson() {
         JsonObject json = new JsonObject();
         json.addProperty("type", TYPE_PREFIX + type);
         json.addProperty("title", title);
         json.addProperty("status", status.code());
         json.addProperty("detail", status.code() < 500 ? Excerpt.ofMessage(detail) : detail);
         fields.forEach(json::addProperty);
-        Reply reply = Reply.text(status, CONTENT_TYPE, json + "\n");
+        return json;
+    }
+
+    public Reply reply() {
+        Reply reply = Reply.text(status, CONTENT_TYPE, toJson() + "\n");
         headers.forEach(reply.headers()::set);
         return reply;
     }

@@ -39,6 +39,7 @@ import io.keplerfs.values.S3Options;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.time.Duration;
@@ -128,8 +129,10 @@ class FailingStoreTest {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, arguments) -> Objects.requireNonNull(results.get(method.getName()), method.getName())
-                        .get()));
+                (proxy, method, arguments) -> method.getName().equals("deleteBatchAsync")
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : Objects.requireNonNull(results.get(method.getName()), method.getName())
+                                .get()));
     }
 
     private WebServer newServer() {

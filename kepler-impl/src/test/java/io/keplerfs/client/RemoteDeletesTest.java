@@ -1,0 +1,63 @@
+package io.keplerfs.client;
+
+import static io.keplerfs.client.GatewaysOnLoopback.problem;
+import static io.keplerfs.client.GatewaysOnLoopback.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Deletion;
+import io.keplerfs.IndeterminateException;
+import java.util.List;
+import mockwebserver3.MockResponse;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a bulk delete sends to a gateway. */
+class RemoteDeletesTest {
+    private final GatewaysOnLoopback gateways = new GatewaysOnLoopback(1);
+
+    @AfterEach
+    void close() {
+        gateways.close();
+    }
+
+    private void answer(String results) {
+        gateways.a()
+                .enqueue(new MockResponse.Builder()
+                        .addHeader("Content-Type", "application/json")
+                        .body("{\"results\":[" + results + "]}")
+                        .build());
+    }
+
+    @Test
+    void manyKeysShareOneRequest() throws Exception {
+        answer("{\"deleted\":true},{\"deleted\":false},{\"deleted\":true}");
+
+        assertThat(gateways.reports().deleteAll(List.of("a", "b", "c"))).isEqualTo(2);
+        assertThat(gateways.a().getRequestCount()).isOne();
+    }
+
+    @Test
+    void aGatewayOfAnEarlierReleaseGetsSingleDeletes() throws Exception {
+        gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
+        MockResponse deleted = new MockResponse.Builder()
+                .code(204)
+                .addHeader("X-Kepler-Deleted", "true")
+                .build();
+        gateways.a().enqueue(deleted);
+        gateways.a().enqueue(deleted);
+
+        assertThat(gateways.reports().deleteAll(List.of("a", "b"))).isEqualTo(2);
+        assertThat(request(gateways.a()).getMethod()).isEqualTo("POST");
+        assertThat(request(gateways.a()).getMethod()).isEqualTo("DELETE");
+    }
+
+    @Test
+    void anAnswerThatLacksAResultLeavesEachDeletionInDoubtUnderItsOwnId() throws Exception {
+        answer("{\"deleted\":true}");
+
+        assertThat(gateways.reports().deleteBatch(List.of(Deletion.of("a"), Deletion.of("b"))))
+                .map(result -> ((IndeterminateException) result.failure().orElseThrow()).version())
+                .hasSize(2)
+                .doesNotHaveDuplicates();
+    }
+}
