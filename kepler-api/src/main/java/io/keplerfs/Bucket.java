@@ -10,6 +10,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
@@ -414,6 +415,28 @@ public interface Bucket {
     /** Async twin of {@link #deleteBatch}. If its future is cancelled, no further deletions begin. */
     default CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
         return Batches.run(deletions, Deletion::key, batch -> Deletion.sendAll(batch, this), Runnable::run);
+    }
+
+    /**
+     * Lists what a rule would delete at this time, and deletes nothing. The bucket need not have the rule. Pages are read as in {@link
+     * #list(ListOptions)}.
+     */
+    default Iterable<ExpiryPage.Item> dryRunExpiry(ExpiryRule rule, Instant time) {
+        return () -> new PageIterator<>(ListOptions.prefix(rule.prefix()), next -> {
+            ExpiryPage page = Waiting.forResult(
+                    Waiting.withoutCallbackExecutor(this).dryRunExpiryAsync(rule, time, next.after()));
+            return new PageIterator.Page<>(page.items(), page.next());
+        });
+    }
+
+    /**
+     * Reads one page of {@link #dryRunExpiry}.
+     *
+     * @param after {@link ExpiryPage#next} of the page before
+     */
+    default CompletableFuture<ExpiryPage> dryRunExpiryAsync(ExpiryRule rule, Instant time, Optional<String> after) {
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException(getClass().getName() + " has no dry run of expiry rules"));
     }
 
     /** Lists every file with this prefix in its key. See {@link #list(ListOptions)}. */

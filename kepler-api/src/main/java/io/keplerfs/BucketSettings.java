@@ -1,6 +1,9 @@
 package io.keplerfs;
 
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -41,6 +44,36 @@ public record BucketSettings(Versioning versioning, boolean holds, Map<String, S
     /** Turns {@link #holds()} on. */
     public BucketSettings withHolds() {
         return new BucketSettings(versioning, true, notes);
+    }
+
+    /** The expiry rules, by prefix. They are kept in a note. The lifecycle rules of S3 are not among them, and apply beside them. */
+    public List<ExpiryRule> expiry() {
+        return ExpiryFormat.read(this);
+    }
+
+    /** Has the files with this prefix deleted when they reach this age, also those that exist already. */
+    public BucketSettings withExpiry(String prefix, Duration age) {
+        return withExpiry(ExpiryRule.files(prefix, age));
+    }
+
+    /** Adds a rule, or replaces the one with its prefix and kind. Rules need format level 3. */
+    public BucketSettings withExpiry(ExpiryRule rule) {
+        List<ExpiryRule> rules = new ArrayList<>(expiry());
+        rules.removeIf(old -> old.prefix().equals(rule.prefix()) && old.kind() == rule.kind());
+        rules.add(rule);
+        return withExpiryRules(rules);
+    }
+
+    /** Replaces all rules of {@link #expiry()}. No two may have the same prefix and kind. */
+    public BucketSettings withExpiryRules(List<ExpiryRule> rules) {
+        return ExpiryFormat.write(this, rules);
+    }
+
+    /** Removes the rule with exactly this prefix and kind, if it is there. */
+    public BucketSettings withoutExpiry(String prefix, ExpiryRule.Kind kind) {
+        return withExpiryRules(expiry().stream()
+                .filter(rule -> !rule.prefix().equals(prefix) || rule.kind() != kind)
+                .toList());
     }
 
     /** Adds or replaces one note. */

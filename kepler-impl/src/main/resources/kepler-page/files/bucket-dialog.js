@@ -1,4 +1,4 @@
-// Shows size, quota and versioning of a bucket, and changes what the key may change.
+// Shows size, quota, expiry and versioning of a bucket, and changes what the key may change.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { cluster, isBelowLevel } from '../cluster/state.js';
 import { may, mayChangeSettings } from '../net/rights.js';
@@ -10,7 +10,7 @@ import { html } from '../ui/html.js';
 import { announce } from '../ui/notices.js';
 import { useStore } from '../ui/store.js';
 import { Dialog, IconButton } from '../ui/widgets.js';
-import { changeVersioning, loadSettings } from './settings.js';
+import { changeVersioning, loadExpiry, loadSettings } from './settings.js';
 import { changeQuota, countNow, loadUsage, QuotaBar, useUsage } from './usage.js';
 
 const VERSIONING = {
@@ -49,6 +49,16 @@ function Usage({ usage }) {
       <${IconButton} icon="again" kind="small" label="Count now" onClick=${countAgain}/>
     <//>
     <${Fact} name="Quota">${limits.filter(Boolean).join(', ') || 'none'}<${QuotaBar} usage=${usage}/><//>`;
+}
+
+const EXPIRING = { files: 'Files', 'old-versions': 'Old versions', uploads: 'Unfinished uploads' };
+
+function Expiry({ bucket, settings }) {
+  const { value: rules = [], error } = useLoaded(signal => loadExpiry(bucket, settings, signal), []);
+  const lines = rules.map(({ prefix, of, age }) => `${EXPIRING[of]}${prefix && ` in ${prefix}`} after ${age}`);
+  if (settings.notes?.['s3.lifecycle']) lines.push('By lifecycle rules of S3');
+  if (error) lines.push(`Not known. ${error.message}`);
+  return lines.length > 0 && html`<${Fact} name="Expiry">${lines.map(line => html`<p>${line}</p>`)}<//>`;
 }
 
 function VersioningField({ settings: { versioning, holds } }) {
@@ -126,6 +136,7 @@ function BucketDialog({ bucket, close }) {
       <dl class="usage">
         ${usage && html`<${Usage} usage=${usage}/>`}
         ${settings && !mayChangeSettings(bucket) && html`<${Fact} name="Versioning">${settings.versioning}<//>`}
+        ${settings && html`<${Expiry} ...${{ bucket, settings }}/>`}
       </dl>
       ${failure && html`<p role="alert">Size and quota are not known. ${failure.message}</p>`}
       ${settings ? html`<${Changes} ...${{ bucket, settings, close }} usage=${failure ? null : usage}/>` : html`

@@ -18,6 +18,11 @@ async function read(response) {
 /** Returns the settings with their `etag`. */
 export const loadSettings = (bucket, signal) => call('GET', pathOf(bucket), { read, signal });
 
+/** Returns the expiry rules of a bucket with these settings. */
+export const loadExpiry = async (bucket, { notes = {} }, signal) => (notes['kepler.expiry']
+  ? (await call('GET', `/v1/buckets/${bucket}/expiry`, { read: response => response.json(), signal })).rules
+  : []);
+
 /** Returns "off", "on" or "suspended". It is undefined if the page cannot tell. */
 export const loadVersioning = async (bucket, signal) =>
   (may('read', bucket) ? (await loadSettings(bucket, signal).catch(() => null))?.versioning : undefined);

@@ -6,6 +6,7 @@ public final class S3Notes {
     public static final String OWNER = "s3.owner";
 
     public static final String ACL = "s3.acl";
+    public static final String TAGS = "s3.tags";
     public static final String POLICY = "s3.policy";
     public static final String OWNERSHIP = "s3.ownership";
     public static final String BLOCK = "s3.publicAccessBlock";

@@ -12,6 +12,8 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
+import io.keplerfs.ExpiryPage;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
@@ -29,6 +31,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.work.Batches;
@@ -37,6 +40,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -206,6 +210,11 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
         RemoteDeletes bulk = new RemoteDeletes(name, requests, client, pooled::deleteEach);
         return Batches.run(deletions, Deletion::key, bulk::send, Runnable::run);
+    }
+
+    @Override
+    public CompletableFuture<ExpiryPage> dryRunExpiryAsync(ExpiryRule rule, Instant time, Optional<String> after) {
+        return ExpiryDryRun.page(this, rule, time, after);
     }
 
     private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {

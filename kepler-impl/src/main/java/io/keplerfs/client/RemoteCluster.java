@@ -142,7 +142,7 @@ public final class RemoteCluster
         return client.write(
                 () -> requests.replace(
                         "change bucket " + seen.name(),
-                        () -> ApiUrls.settings(seen.name()),
+                        () -> RequestFactory.forChange(ApiUrls.settings(seen.name()), seen.settings(), settings),
                         NotesJson.etag(seen),
                         NotesJson.of(settings)),
                 as(FileJson.BUCKET));

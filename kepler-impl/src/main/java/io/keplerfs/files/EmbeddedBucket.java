@@ -7,6 +7,8 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
+import io.keplerfs.ExpiryPage;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -20,6 +22,7 @@ import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.Demand;
@@ -31,6 +34,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -192,6 +196,11 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     public CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
         EmbeddedBucket direct = new EmbeddedBucket(name, services, async.direct());
         return Batches.run(deletions, Deletion::key, direct::deleteEach, async.completion());
+    }
+
+    @Override
+    public CompletableFuture<ExpiryPage> dryRunExpiryAsync(ExpiryRule rule, Instant time, Optional<String> after) {
+        return ExpiryDryRun.page(this, rule, time, after);
     }
 
     private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {

@@ -30,6 +30,9 @@ public final class NotesJson {
     /** Stands for notes that are too long for a header. */
     public static final String OMITTED = "omitted";
 
+    /** The parameter of a request with new expiry rules. An older gateway refuses it, but would store the rules and never apply them. */
+    public static final String NEEDS_EXPIRY = "needsExpiry";
+
     private NotesJson() {}
 
     public static JsonObject of(Notes notes) {

@@ -105,7 +105,7 @@ public final class Gateways {
                                 gateway.clusterMillis(),
                                 random,
                                 access.settings().auditWrites())
-                        .listen(parts.environment().loop(), parts.cluster()::bucketsWithNote)
+                        .listen()
                 : 0;
         return new Ports(http, s3);
     }

@@ -10,6 +10,7 @@ import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Scheduler;
+import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
@@ -20,6 +21,8 @@ import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.expiry.LifecycleRounds;
+import io.keplerfs.files.expiry.RuleSource;
 import io.keplerfs.follow.FollowEnvironment;
 import io.keplerfs.follow.Followers;
 import io.keplerfs.follow.TargetTrials;
@@ -32,6 +35,7 @@ import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.ThreadLoop;
 import io.keplerfs.node.jfr.FlightEvents;
+import io.keplerfs.node.salvage.RestoreDrill;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
@@ -168,6 +172,7 @@ final class NodeStartup {
             joinCluster(opened, address);
             provisioning.start(threads.of("provisioning"));
             startFollowers(parts, targets.values());
+            startExpiry(parts);
         }
 
         startWatchdog(opened.environment());
@@ -217,6 +222,21 @@ final class NodeStartup {
                     random);
             closeStack.add(new Followers(environment, targets)).start();
             parts.useTrials(closeStack.add(new TargetTrials(environment)));
+        }
+    }
+
+    /** A member without data may leave soon, and its round with it. A drill must keep what it has restored, however old that is. */
+    private void startExpiry(NodeParts parts) {
+        if ((!options.ownsData() && !options.s3().isOn())
+                || parts.environment().store().read(RestoreDrill::isMarked).join()) {
+            return;
+        }
+        Supplier<LifecycleTime> clock = () -> new LifecycleTime(Instant.now(), time.millis());
+        for (RuleSource source : List.of(
+                new RuleSource.OfBucket(), new RuleSource.OfS3(options.s3().lifecycleDay()))) {
+            closeStack
+                    .add(new LifecycleRounds(parts.cluster(), source, clock, threads.of("expiry")))
+                    .start(parts.environment().loop(), parts.cluster()::bucketsWithNote);
         }
     }
 

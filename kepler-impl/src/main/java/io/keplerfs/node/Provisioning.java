@@ -1,7 +1,10 @@
 package io.keplerfs.node;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
@@ -27,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the buckets and the access key that the settings name, on a thread of its own, and tries until the cluster answers. It
- * changes nothing that exists, so any number of nodes and clients may do this at once. Thread-safe once it is started.
+ * changes nothing that exists but the ages of expiry rules, so any number of nodes and clients may do this at once. Thread-safe once it is started.
  */
 public final class Provisioning implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -56,6 +59,32 @@ public final class Provisioning implements AutoCloseable {
 
     public void addBuckets(KeplerCluster cluster, List<String> names) {
         names.forEach(name -> missing.add(new Step("bucket " + name, () -> createBucket(cluster, name))));
+    }
+
+    /** Creates the bucket if it is missing. Its other rules stay. */
+    public void addExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) {
+        missing.add(new Step("expiry rules of bucket " + bucket, () -> setExpiry(cluster, bucket, rules)));
+    }
+
+    /** A format level that is too low must not keep the application from being ready, because its rollout would stop. */
+    private static void setExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) throws KeplerException {
+        createBucket(cluster, bucket);
+        try {
+            if (!cluster.bucketInfo(bucket).settings().expiry().containsAll(rules)) {
+                cluster.changeBucket(bucket, settings -> withAll(settings, rules));
+            }
+        } catch (InvalidRequestException | IllegalArgumentException refused) {
+            log.warn(
+                    "the expiry rules of bucket {} are not set, until a later start: {}", bucket, refused.getMessage());
+        }
+    }
+
+    private static BucketSettings withAll(BucketSettings settings, List<ExpiryRule> rules) {
+        BucketSettings changed = settings;
+        for (ExpiryRule rule : rules) {
+            changed = changed.withExpiry(rule);
+        }
+        return changed;
     }
 
     void addKey(EmbeddedCluster cluster, String id, String secret) {

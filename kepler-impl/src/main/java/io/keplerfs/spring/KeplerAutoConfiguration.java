@@ -52,6 +52,7 @@ public final class KeplerAutoConfiguration {
                     "Set kepler.mode to client, or remove kepler.urls");
         }
         var unused = properties.buckets(); // refuses a bad name before a node starts
+        var unusedRules = properties.expiry();
         return properties;
     }
 
@@ -76,6 +77,10 @@ public final class KeplerAutoConfiguration {
                 properties.buckets().stream()
                         .filter(name -> !ofNode.contains(name))
                         .toList());
+        properties
+                .expiry()
+                .forEach((bucket, rules) ->
+                        provisioning.addExpiry(node == null ? clusters.getObject() : node.cluster(), bucket, rules));
         provisioning.start(work -> new Thread(work, "kepler-buckets"));
         if (options.stream().anyMatch(KeplerAutoConfiguration::foundsAlone)) {
             provisioning.await(BRIEF_WAIT);

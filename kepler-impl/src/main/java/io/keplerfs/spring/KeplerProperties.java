@@ -1,6 +1,9 @@
 package io.keplerfs.spring;
 
+import io.keplerfs.BucketSettings;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.settings.Settings;
+import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.SizeText;
 import io.keplerfs.text.SystemText;
@@ -9,6 +12,7 @@ import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -97,6 +101,34 @@ final class KeplerProperties {
         } catch (IllegalArgumentException refused) {
             throw invalid(Settings.BUCKETS.name(), refused.getMessage());
         }
+    }
+
+    /** Reads the lists of {@code BUCKET/PREFIX=AGE}, and returns the rules by bucket. */
+    Map<String, List<ExpiryRule>> expiry() {
+        Map<String, List<ExpiryRule>> rules = new TreeMap<>();
+        for (ExpiryRule.Kind kind : ExpiryRule.Kind.values()) {
+            String name = "expiry." + kind.word();
+            try {
+                list(name).forEach(text -> addRule(text, kind, rules));
+            } catch (IllegalArgumentException refused) {
+                throw invalid(name, refused.getMessage());
+            }
+        }
+        return rules;
+    }
+
+    private static void addRule(String text, ExpiryRule.Kind kind, Map<String, List<ExpiryRule>> rules) {
+        int equals = text.lastIndexOf('=');
+        if (equals < 0) {
+            throw new IllegalArgumentException("'" + text + "' has no age. Write it as exports/tmp/=2h");
+        }
+        BucketAndKey place = BucketAndKey.parse(text.substring(0, equals).strip());
+        if (!BucketAndKey.isBucketName(place.bucket())) {
+            throw new IllegalArgumentException("'" + place.bucket() + "'" + BucketAndKey.NO_BUCKET_NAME);
+        }
+        List<ExpiryRule> ofBucket = rules.computeIfAbsent(place.bucket(), bucket -> new ArrayList<>());
+        ofBucket.add(new ExpiryRule(place.key(), kind, duration(text.substring(equals + 1))));
+        var unused = BucketSettings.DEFAULTS.withExpiryRules(ofBucket); // refuses a second age for one prefix
     }
 
     /** Reads {@code kepler.targets.NAME.FIELD}, with the fields of the file of targets. */

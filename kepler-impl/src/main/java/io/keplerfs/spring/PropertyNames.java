@@ -39,6 +39,9 @@ final class PropertyNames {
                     Map.class,
                     "",
                     "Targets of a node, as `kepler.targets.NAME.FIELD` with the fields of the file"),
+            new Own("expiry.files", List.class, "", "Expiry rules to set at the start, such as `exports/tmp/=2h`"),
+            new Own("expiry.old-versions", List.class, "", "The same for old versions"),
+            new Own("expiry.uploads", List.class, "", "The same for unfinished uploads"),
             new Own("web.problems", Boolean.class, "true", "Whether unhandled failures become problem details"));
 
     static final List<String> ALL = named(type -> true);

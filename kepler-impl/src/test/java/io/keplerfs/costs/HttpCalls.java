@@ -38,6 +38,13 @@ final class HttpCalls {
                         "PUT /v1/buckets/{bucket}/settings",
                         node -> "/v1/buckets/" + node.newBucket() + "/settings",
                         "{\"notes\":{\"a\":\"b\"}}"),
+                route("GET /v1/buckets/{bucket}/expiry", ""),
+                route(
+                        "PUT /v1/buckets/{bucket}/expiry",
+                        node -> "/v1/buckets/" + node.newBucket() + "/expiry",
+                        "{\"rules\":[]}",
+                        200),
+                route("GET /v1/buckets/{bucket}/expiry/dry-run", "?age=1d").ofAll(),
                 route("GET /v1/usage", "?limit=10"),
                 route("GET /v1/buckets/{bucket}/usage", ""),
                 route("POST /v1/buckets/{bucket}/usage", "").ofAll(),

@@ -16,6 +16,7 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -46,6 +47,7 @@ import io.keplerfs.values.RepairJob;
 import java.io.OutputStream;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -187,6 +189,12 @@ final class JavaCalls {
                     Deletion old = Deletion.ofVersion("key", node.oldVersion());
                     return () -> node.history.deleteBatch(List.of(old));
                 }),
+                call(
+                                "Bucket.dryRunExpiry",
+                                node -> assertThat(node.box.dryRunExpiry(
+                                                ExpiryRule.files("", Duration.ofDays(1)), Instant.now()))
+                                        .isEmpty())
+                        .ofAll(),
                 call("Bucket.get", node -> node.box.get("file")),
                 call("Bucket.get, of many versions", node -> node.history.get("key")),
                 call("Bucket.open", node -> node.box.open("file").close()),

@@ -78,6 +78,7 @@ class LayersTest {
             entry(
                     "files.context",
                     "ApplicationCalls AsyncSemaphore CallBudget CallWatcher ChunkBufferPool NodeContext"),
+            entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.targets", "FollowClock TargetLink TargetsFile"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
@@ -100,7 +101,8 @@ class LayersTest {
         layers.put("base.net", List.of());
         layers.put("base.s3", List.of("base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
-        List<String> base = List.of("base.async", "base.wire", "base.s3", "base.notes");
+        layers.put("base.expiry", List.of("base.async", "base.wire"));
+        List<String> base = List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry");
         layers.put("backend.swim", with(base, "base.net"));
         layers.put("backend.tcp", with(base, "base.net"));
         layers.put("backend.disk", base);

@@ -27,6 +27,7 @@ import io.keplerfs.admin.Salvage.Outcome;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -141,6 +142,7 @@ class VersionSalvageTest {
                             "logs",
                             BucketSettings.DEFAULTS
                                     .withNote("s3.lifecycle", "rules")
+                                    .withExpiry("tmp/", Duration.ofDays(1))
                                     .withNote("s3.lifecycle-round", "1"));
             lost.cluster().bucket("logs").put("a", new byte[1]);
         }
@@ -154,7 +156,12 @@ class VersionSalvageTest {
                             fresh.cluster().bucketInfoAsync("logs").join()));
 
             assertThat(meanwhile).extracting(BucketInfo::settings).containsExactly(BucketSettings.DEFAULTS);
-            assertThat(fresh.cluster().bucketInfo("logs").settings().notes()).containsOnlyKeys("s3.lifecycle");
+            assertThat(fresh.cluster()
+                            .bucketInfo("logs")
+                            .settings()
+                            .withoutNote("kepler.expiry-round")
+                            .notes())
+                    .containsOnlyKeys("s3.lifecycle", "kepler.expiry");
         }
     }
 

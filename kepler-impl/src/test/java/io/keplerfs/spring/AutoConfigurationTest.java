@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Credentials;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
@@ -14,6 +15,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -80,6 +82,25 @@ class AutoConfigurationTest {
                 });
         assertThat(diaries.get(0).written).isTrue();
         assertThat(HealthReport.liveness(nodes.get(0)).status()).isEqualTo(HealthReport.DOWN);
+    }
+
+    @Test
+    void expiryRulesOfThePropertiesAreSetAtTheStart() {
+        Applications.inMemory()
+                .withPropertyValues(
+                        "kepler.expiry.files=exports/day=1/=2h", "kepler.expiry.old-versions[0]=exports=30d")
+                .run(context -> {
+                    await().atMost(Applications.PATIENCE)
+                            .until(() -> health(context, "kepler").getStatus().equals(Status.UP));
+                    assertThat(context.getBean(KeplerNode.class)
+                                    .cluster()
+                                    .bucketInfo("exports")
+                                    .settings()
+                                    .expiry())
+                            .containsExactly(
+                                    ExpiryRule.oldVersions("", Duration.ofDays(30)),
+                                    ExpiryRule.files("day=1/", Duration.ofHours(2)));
+                });
     }
 
     @Test
@@ -183,6 +204,7 @@ class AutoConfigurationTest {
             kepler.mode=client       | kepler.urls is empty
             kepler.urls=http://a     | Set kepler.mode to client
             kepler.buckets=My_Files  | kepler.buckets is invalid
+            kepler.expiry.files=box  | has no age
             kepler.enabled=maybe     | kepler.enabled is invalid
             kepler.bucket=files      | The most similar one is kepler.buckets
             """)

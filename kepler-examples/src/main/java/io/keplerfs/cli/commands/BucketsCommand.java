@@ -26,13 +26,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Lists, creates, limits and deletes buckets: {@code kepler buckets}. */
 @Command(
         name = "buckets",
         description = {
-            "Lists buckets with their usage, creates or deletes them, or sets versioning and quotas.",
+            "Lists buckets with their usage, creates or deletes them, or sets versioning, quotas and expiry.",
             "The usage has older versions and the parts of open uploads. It is that of the last count."
         },
         footer = {
@@ -42,6 +43,7 @@ import picocli.CommandLine.Option;
             "  kepler buckets --create photos --create reports   (the same as: kepler mb photos reports)",
             "  kepler buckets --keep-versions reports            (see: kepler versions --help)",
             "  kepler buckets --set-quota photos --max-size 50GB --max-files 100000",
+            "  kepler buckets --expire photos/tmp/ --after 2h --dry-run",
             "  kepler buckets --count photos                     (the usage of this moment)",
             "  kepler buckets --delete photos                    (which must be empty)"
         })
@@ -105,8 +107,12 @@ public final class BucketsCommand extends ClientCommand {
             description = "Count this bucket now, which lists all its versions.")
     private List<String> toCount = new ArrayList<>();
 
+    @Mixin
+    private final ExpiryFlags expiry = new ExpiryFlags();
+
     @Override
     public void check() {
+        expiry.check(hasWork());
         if (toLimit.isEmpty() != quota().isNone()) {
             throw new IllegalArgumentException(
                     toLimit.isEmpty()
@@ -130,6 +136,7 @@ public final class BucketsCommand extends ClientCommand {
         }
         setVersioning(cluster, toKeep, BucketSettings.Versioning.ON, output);
         setVersioning(cluster, toSuspend, BucketSettings.Versioning.SUSPENDED, output);
+        expiry.run(cluster, output);
         for (String name : toLimit) {
             show(ClusterAdmin.of(cluster).quotas().set(name, quota()), output);
             output.changes().add("set the quota of " + name);
@@ -146,11 +153,15 @@ public final class BucketsCommand extends ClientCommand {
             output.changes().add("deleted bucket " + name);
             output.result(() -> "deleted " + name, () -> named("deleted", name));
         }
-        if (Stream.of(toCreate, toKeep, toSuspend, toLimit, toFree, toCount, toDelete)
-                .allMatch(List::isEmpty)) {
+        if (!hasWork() && expiry.isEmpty()) {
             list(cluster, output);
         }
         return ExitCode.OK;
+    }
+
+    private boolean hasWork() {
+        return !Stream.of(toCreate, toKeep, toSuspend, toLimit, toFree, toCount, toDelete)
+                .allMatch(List::isEmpty);
     }
 
     private static void list(KeplerCluster cluster, Output output) throws IOException {
@@ -158,7 +169,9 @@ public final class BucketsCommand extends ClientCommand {
         while (next.isPresent()) {
             BucketPage page = cluster.bucketPage(next.get());
             Map<String, BucketUsage> usage = usageOf(cluster, next.get());
-            page.buckets().forEach(bucket -> show(bucket, Optional.ofNullable(usage.get(bucket.name())), output));
+            for (BucketInfo bucket : page.buckets()) {
+                show(ExpiryFlags.withRules(cluster, bucket), Optional.ofNullable(usage.get(bucket.name())), output);
+            }
             next = page.next().map(next.get()::withAfter);
         }
     }
@@ -185,7 +198,8 @@ public final class BucketsCommand extends ClientCommand {
     private static void show(BucketInfo bucket, Optional<BucketUsage> usage, Output output) {
         output.result(
                 () -> line(bucket, true)
-                        + usage.map(known -> "  " + UsageShapes.text(known)).orElse(""),
+                        + usage.map(known -> "  " + UsageShapes.text(known)).orElse("")
+                        + ExpiryFlags.lines(bucket),
                 () -> usage.map(known -> UsageShapes.addTo(JsonShapes.bucket(bucket), known))
                         .orElseGet(() -> JsonShapes.bucket(bucket)));
     }

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.Member;
@@ -94,6 +95,17 @@ public final class JsonShapes {
         object.addProperty("bucket", bucket.name());
         object.addProperty("createdAt", bucket.createdAt().toString());
         object.addProperty("versioning", word(bucket.settings().versioning()));
+        JsonArray rules = new JsonArray();
+        for (ExpiryRule rule : bucket.settings().expiry()) {
+            JsonObject one = new JsonObject();
+            one.addProperty("prefix", rule.prefix());
+            one.addProperty("of", rule.kind().word());
+            one.addProperty("age", rule.ageText());
+            rules.add(one);
+        }
+        if (!rules.isEmpty()) {
+            object.add("expiry", rules);
+        }
         return object;
     }
 

@@ -24,6 +24,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -187,6 +188,16 @@ class PageOperatingIT {
 
         browser.click("old, folder").click("deep, folder").awaitText(".empty", "No deleted file is kept here");
         browser.click("Deleted files").awaitText("tbody", "2 18 B");
+    }
+
+    @Test
+    void theDialogOfABucketShowsItsExpiryRules() throws Exception {
+        cluster.createBucket("exports");
+        cluster.changeBucket("exports", settings -> settings.withExpiry("tmp/", Duration.ofHours(2)));
+
+        visit("files/exports/").signIn(ROOT).awaitText(".buckets", "exports").click("Bucket");
+
+        browser.awaitText("dialog", "Files in tmp/ after 2h").assertAccessible("expiry");
     }
 
     @Test

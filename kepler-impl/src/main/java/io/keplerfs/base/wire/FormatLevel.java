@@ -37,6 +37,7 @@ public enum FormatLevel {
      *
      * <ul>
      *   <li>format 3 of {@code node.json}
+     *   <li>the note with the expiry rules of a bucket. ded580ac would neither apply nor guard it
      *   <li>format 4 of the payload of a file, which tells since when its newest version is the newest
      *   <li>the index of a backup, and its note in the state of a follower. A mirror of ded580ac would let it go out of date
      *   <li>the weight 0 in gossip, for members that own no data. ded580ac drops each packet that names one

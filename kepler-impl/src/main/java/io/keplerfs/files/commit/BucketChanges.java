@@ -37,6 +37,7 @@ import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.BucketCount;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -127,10 +128,28 @@ public final class BucketChanges {
     private CompletableFuture<Void> checkReserved(BucketSettings before, BucketSettings after)
             throws InvalidRequestException {
         if (!ReservedNotes.differ(before.notes(), after.notes())) {
-            return completedFuture(null);
+            return checkExpiry(before, after);
         }
         FollowRule.check(before, after);
-        return node.views().releases().require(FormatLevel.TWO, "a mirror or webhook");
+        return checkExpiry(before, after)
+                .thenCompose(allowed -> node.views().releases().require(FormatLevel.TWO, "a mirror or webhook"));
+    }
+
+    /** Rules can be removed at any level. */
+    private CompletableFuture<Void> checkExpiry(BucketSettings before, BucketSettings after)
+            throws InvalidRequestException {
+        String rules = ExpiryNote.in(after.notes());
+        if (rules.isEmpty() || rules.equals(ExpiryNote.in(before.notes()))) {
+            return completedFuture(null);
+        } else if (after.expiry().isEmpty()) {
+            throw new InvalidRequestException(
+                    "the note " + ExpiryNote.RULES
+                            + " is malformed. Set expiry rules with BucketSettings.withExpiry, or with PUT /v1/buckets/{bucket}/expiry");
+        } else if (ReservedNotes.isSystem(ReservedNotes.SYSTEM_BUCKET, after)) {
+            throw new InvalidRequestException(
+                    "this bucket has the states of mirrors and webhooks, so it takes no expiry rules");
+        }
+        return node.views().releases().require(FormatLevel.THREE, "an expiry rule");
     }
 
     /** As {@link #create}, for a name and settings that are known to be valid. */

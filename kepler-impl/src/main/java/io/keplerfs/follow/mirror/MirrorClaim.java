@@ -15,6 +15,7 @@ import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.Fields;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,6 +85,7 @@ record MirrorClaim(
     static BucketSettings kept(BucketSettings settings) {
         return ReservedNotes.withoutRules(settings)
                 .withoutNote(S3Notes.LIFECYCLE_ROUND)
+                .withoutNote(ExpiryNote.ROUND)
                 .withoutNote(MirrorRestore.RESTORED_FROM);
     }
 

@@ -9,6 +9,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.time.Instant;
@@ -59,7 +60,7 @@ record MirrorRestore(
         BucketSettings settings = other.map(
                         from -> original.withNote(RESTORED_FROM, from).withoutNote(S3Notes.POLICY))
                 .orElse(original);
-        addSettings(settings, Maps.filterKeys(settings.notes(), note -> !note.equals(S3Notes.LIFECYCLE)));
+        addSettings(settings, Maps.filterKeys(settings.notes(), note -> !ExpiryNote.hasRules(note)));
         BucketSettings present = walk.insist(() -> cluster.bucketInfo(name)).settings();
         CopyAccess access = claim.map(of -> CopyAccess.between(of.bucket(), of.settings(), name, present))
                 .orElse(CopyAccess.UNKNOWN_SOURCE);

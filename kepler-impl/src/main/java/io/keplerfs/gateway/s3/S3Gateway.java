@@ -2,10 +2,7 @@ package io.keplerfs.gateway.s3;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.Authenticator;
-import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.notes.WebhookOptions;
-import io.keplerfs.gateway.s3.bucket.LifecycleRounds;
-import io.keplerfs.gateway.s3.bucket.LifecycleTime;
 import io.keplerfs.gateway.s3.call.S3Context;
 import io.keplerfs.gateway.s3.call.S3Exchange;
 import io.keplerfs.gateway.web.HttpConnection;
@@ -17,16 +14,12 @@ import io.keplerfs.values.S3Options;
 import io.netty.handler.codec.http.HttpRequest;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Serves the S3 API of docs/reference/s3.md for one cluster, on a port of a {@link WebServer}. */
 public final class S3Gateway implements WebService {
     private final S3Context context;
-    private final LifecycleRounds lifecycle;
 
     /**
      * @param clusterMillis time of the cluster, which version ids hold
@@ -44,28 +37,11 @@ public final class S3Gateway implements WebService {
             boolean auditsWrites) {
         this.context =
                 new S3Context(server, options, cluster, webhooks, authenticator, clusterMillis, random, auditsWrites);
-        this.lifecycle = new LifecycleRounds(
-                cluster,
-                () -> new LifecycleTime(server.now(), clusterMillis.getAsLong()),
-                options.lifecycleDay(),
-                server.options().threads());
     }
 
-    /**
-     * Returns the port when it is bound.
-     *
-     * @param bucketsWithNote tells the lifecycle rounds which buckets have rules
-     */
-    public int listen(Loop loop, BiFunction<String, String, CompletableFuture<Map<String, String>>> bucketsWithNote)
-            throws IOException {
-        int port = context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
-        lifecycle.start(loop, bucketsWithNote);
-        return port;
-    }
-
-    @Override
-    public void stop() {
-        lifecycle.close();
+    /** Returns the port when it is bound. */
+    public int listen() throws IOException {
+        return context.server.listen("S3", context.options.port(), "S3_PORT, s3", this);
     }
 
     @Override

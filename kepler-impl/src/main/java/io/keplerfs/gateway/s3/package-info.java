@@ -15,7 +15,7 @@
  * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
  * cipher:    EncryptionKeys (KeyFile, BucketEncryption) → Encryption (WrappingKey, DataKey) → Keystream, DecryptedSnapshot
  * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
- * lifecycle: BucketLifecycle → Lifecycle (LifecycleRule). LifecycleRounds → LifecycleWalk → ExpiredVersions
+ * lifecycle: BucketLifecycle → base.expiry. The rules are applied by files.expiry
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
  * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again
  * </pre>

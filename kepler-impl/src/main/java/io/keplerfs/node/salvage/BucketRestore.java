@@ -25,6 +25,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
 import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
@@ -58,10 +59,13 @@ record BucketRestore(
     /** @param files the versions of each key, the oldest first. They are read twice if the bucket keeps versions */
     void run(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
         Map<String, String> notes = Maps.filterKeys(
-                settings.notes(), note -> !note.equals(S3Notes.LIFECYCLE_ROUND) && !note.equals(ExpiredHistory.NOTE));
-        restoreNotes(Maps.filterKeys(notes, note -> !note.equals(S3Notes.LIFECYCLE)));
+                settings.notes(),
+                note -> !note.equals(S3Notes.LIFECYCLE_ROUND)
+                        && !note.equals(ExpiryNote.ROUND)
+                        && !note.equals(ExpiredHistory.NOTE));
+        restoreNotes(Maps.filterKeys(notes, note -> !ExpiryNote.hasRules(note)));
         restoreFiles(files);
-        restoreNotes(Maps.filterKeys(notes, S3Notes.LIFECYCLE::equals));
+        restoreNotes(Maps.filterKeys(notes, ExpiryNote::hasRules));
     }
 
     private void restoreFiles(Iterable<Iterable<SalvagedVersion>> files) throws IOException {

@@ -30,6 +30,7 @@ class RightsOfRoutesTest {
                     "/v1/repair" -> "a key";
             case "/v1/files/{bucket}",
                     "/v1/buckets/{bucket}/usage",
+                    "/v1/buckets/{bucket}/expiry/dry-run",
                     "/v1/versions/{bucket}",
                     "/v1/changes/{bucket}",
                     "/v1/conflicts/{bucket}",
@@ -40,7 +41,8 @@ class RightsOfRoutesTest {
                     "/v1/links" -> "read box";
             case "/v1/files/{bucket}/{key}", "/v1/conflicts/{bucket}/{key}" -> reads ? "read box" : "write box";
             // See NoteRightsTest.
-            case "/v1/notes/{bucket}/{key}", "/v1/buckets/{bucket}/settings" -> reads ? "read box" : "several rights";
+            case "/v1/notes/{bucket}/{key}", "/v1/buckets/{bucket}/settings", "/v1/buckets/{bucket}/expiry" ->
+                reads ? "read box" : "several rights";
             case "/v1/uploads/{bucket}" -> "read box";
             case "/v1/uploads/{bucket}/{key}", "/v1/upload-links", "/v1/deletes/{bucket}" -> "write box";
             case "/v1/copies" -> "a key"; // PartRoutesTest checks the buckets of its body

@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -159,6 +160,10 @@ public final class Exchange extends WebExchange {
     @Override
     protected Duration patienceLimit() {
         return OptionsParser.namedTimeout(headers()).map(TIMEOUT_MARGIN::plus).orElseGet(super::patienceLimit);
+    }
+
+    public Instant now() {
+        return gateway.server.now();
     }
 
     /** Runs a copy or a completion within the {@link JoinBudget}. */

@@ -14,6 +14,7 @@ import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.text.ExpiryNote;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,6 +82,10 @@ public record NoteRights(Caller caller, String bucket) {
 
     /** Mirrors and webhooks send files out of the cluster, and whoever ends one ends a backup. */
     public void checkChange(BucketSettings before, BucketSettings after) throws RefusedRequestException {
+        // Otherwise the right to create buckets would be enough to delete what others put into them.
+        if (!ExpiryNote.in(before.notes()).equals(ExpiryNote.in(after.notes()))) {
+            requireAll("setting expiry rules");
+        }
         if (ReservedNotes.differ(before.notes(), after.notes())
                 && !caller.rights().allows(Right.OPERATE, bucket)) {
             throw new RefusedRequestException(

@@ -52,7 +52,7 @@ final class BucketRoutes {
     }
 
     void create(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
-        target.query().allowOnly();
+        target.query().allowOnly(NotesJson.NEEDS_EXPIRY);
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
         BucketSettings settings = rights.settings(body);
         rights.checkChange(BucketSettings.DEFAULTS, settings);
@@ -88,7 +88,7 @@ final class BucketRoutes {
     }
 
     void replaceSettings(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
-        target.query().allowOnly();
+        target.query().allowOnly(NotesJson.NEEDS_EXPIRY);
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
         rights.requireAll("changing settings");
         BucketSettings settings = rights.settings(body);

@@ -12,7 +12,7 @@ public enum ObjectNote {
     OWNER(S3Notes.OWNER),
     ACL(S3Notes.ACL),
     /** A JSON object. */
-    TAGS("s3.tags"),
+    TAGS(S3Notes.TAGS),
     /** Present and empty once a client has set the legal hold, on or off. Until then S3 shows none. */
     LEGAL_HOLD("s3.legal-hold"),
     /** Missing for STANDARD. */

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The rules as clients put and see them. {@link LifecycleWalkTest} applies them. */
+/** The rules as clients put and see them. {@code LifecycleWalkTest} applies them. */
 class LifecycleTest {
     private static final String ENABLED = "<Status>Enabled</Status>";
     private static final String AFTER_A_DAY = "<Expiration><Days>1</Days></Expiration>";

@@ -119,7 +119,7 @@ class FailingStoreTest {
                         () -> 0,
                         new Random(0),
                         false)
-                .listen(new SimProcess(new SimLoop(0), 0), (note, shown) -> new CompletableFuture<>());
+                .listen();
         client = new S3Client(URI.create("http://127.0.0.1:" + port), "", "");
         noKeys.useSecrets(List.of("correct horse battery staple"));
         root = client.withKey("root", noKeys.validKeys("root").get(0).secret());

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.bucket;
+package io.keplerfs.base.expiry;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.base.async.Times;

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.bucket;
+package io.keplerfs.base.expiry;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Finds what has expired in a listing of versions, page by page. Its memory does not grow with the listing. For one thread. */
-final class ExpiredVersions {
+public final class ExpiredVersions {
     private final Lifecycle lifecycle;
     private final LifecycleTime now;
 
@@ -28,15 +28,15 @@ final class ExpiredVersions {
      *
      * @param newest the newest version of its key when it was listed
      */
-    record Expired(FileVersion version, FileInfo newest) {}
+    public record Expired(FileVersion version, FileInfo newest) {}
 
-    ExpiredVersions(Lifecycle lifecycle, LifecycleTime now) {
+    public ExpiredVersions(Lifecycle lifecycle, LifecycleTime now) {
         this.lifecycle = lifecycle;
         this.now = now;
     }
 
     /** Judges the next page. The newest version of a key comes after the others, because only then is it known to be alone. */
-    List<Expired> in(VersionPage page) {
+    public List<Expired> in(VersionPage page) {
         List<Expired> expired = new ArrayList<>();
         for (FileVersion version : page.versions()) {
             if (version.newest()) {

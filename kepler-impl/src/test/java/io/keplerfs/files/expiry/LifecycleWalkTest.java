@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.bucket;
+package io.keplerfs.files.expiry;
 
 import static io.keplerfs.gateway.s3.S3Cluster.ANN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,21 +14,21 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.gateway.s3.S3Cluster;
 import io.keplerfs.gateway.s3.protocol.Tags;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -40,13 +40,15 @@ class LifecycleWalkTest {
     private static final String MARKERS =
             "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
 
+    private static final RuleSource S3 = new RuleSource.OfS3(Duration.ofDays(1));
+
     private final KeplerCluster cluster = S3Cluster.cluster();
 
     private Bucket withRules(String bucket, String... rules) {
         ANN.put(bucket + "?lifecycle")
-                .body(LifecycleTest.rules(Stream.of(rules)
-                        .map(rule -> "<Status>Enabled</Status>" + rule)
-                        .toArray(String[]::new)))
+                .body(Stream.of(rules)
+                        .map(rule -> "<Rule><Status>Enabled</Status>" + rule + "</Rule>")
+                        .collect(Collectors.joining("", "<LifecycleConfiguration>", "</LifecycleConfiguration>")))
                 .send()
                 .isOk();
         return cluster.bucket(bucket);
@@ -68,17 +70,27 @@ class LifecycleWalkTest {
     private void walk(Bucket bucket, LifecycleTime now, Callable<?> client) throws Exception {
         BucketInfo info = cluster.bucketInfo(bucket.name());
         FutureTask<?> once = new FutureTask<>(client);
-        ExecutorService removers = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>()) {
-            @Override
-            protected void beforeExecute(Thread thread, Runnable removal) {
+        Bucket disturbed = proxy(Bucket.class, (self, method, arguments) -> {
+            if (method.getName().equals("deleteBatch")) {
                 once.run();
             }
-        };
-        try {
-            new LifecycleWalk(cluster, info, BucketLifecycle.of(info).orElseThrow(), now, removers).run(2);
-        } finally {
-            removers.shutdown();
-        }
+            return method.invoke(bucket, arguments);
+        });
+        KeplerCluster around = proxy(
+                KeplerCluster.class,
+                (self, method, arguments) ->
+                        method.getName().equals("bucket") ? disturbed : method.invoke(cluster, arguments));
+        new LifecycleWalk(
+                        around,
+                        info,
+                        S3.rulesNote(),
+                        S3.round(info.settings(), now.wall()).orElseThrow().rules(),
+                        now)
+                .run(2);
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     private static List<FileInfo> put(Bucket bucket, String... keys) throws IOException {
@@ -253,7 +265,7 @@ class LifecycleWalkTest {
 
     private static void round(int node, Bucket bucket, Instant now) throws IOException {
         KeplerCluster cluster = S3Cluster.NODES.get(node).cluster();
-        try (LifecycleRounds rounds = new LifecycleRounds(cluster, () -> at(now), Duration.ofDays(1), Thread::new)) {
+        try (LifecycleRounds rounds = new LifecycleRounds(cluster, S3, () -> at(now), Thread::new)) {
             rounds.walkIfDue(cluster.bucketInfo(bucket.name()));
         }
     }
