@@ -38,6 +38,12 @@ public interface SalvageProvider {
         throw new UnsupportedOperationException(getClass().getName() + " knows no mirrors");
     }
 
+    /** See {@link BucketImport#into}. */
+    default BucketImport.Report runImport(BucketImport options, KeplerCluster cluster, String bucket)
+            throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " knows no imports");
+    }
+
     /** See {@link MirrorCopy#target}. */
     default Target target(Path file, String name) {
         throw new UnsupportedOperationException(getClass().getName() + " knows no targets");

@@ -1,5 +1,7 @@
 package io.keplerfs.text;
 
+import java.util.Map;
+
 /** Names the notes of the S3 endpoint that copies, restores and events have to mind too. */
 public final class S3Notes {
     /** The id of the owner of a bucket or an object. */
@@ -17,6 +19,15 @@ public final class S3Notes {
 
     /** A cluster writes this note by itself in each round of the lifecycle rules, so no copy of a bucket keeps it. */
     public static final String LIFECYCLE_ROUND = "s3.lifecycle-round";
+
+    /** The notes that keep headers of an object byte for byte, by the names of the headers in lower case. */
+    public static final Map<String, String> OF_HEADERS = Map.of(
+            "cache-control", "s3.cache-control",
+            "content-disposition", "s3.content-disposition",
+            "content-encoding", "s3.content-encoding",
+            "content-language", "s3.content-language",
+            "expires", "s3.expires",
+            "x-amz-website-redirect-location", "s3.redirect");
 
     private S3Notes() {}
 }

@@ -18,7 +18,7 @@ final class CommandGroups implements IHelpSectionRenderer {
             new Group("Start", "demo node profile"),
             new Group("Write and read files", "put get cat sync cp mv rm link lock"),
             new Group("Browse", "ls stat find tree du versions watch uploads conflicts"),
-            new Group("Buckets", "mb rb buckets webhook"),
+            new Group("Buckets", "mb rb buckets import webhook"),
             new Group("Operate a cluster", "status repair scrub owners gc drain shrink evict upgrade"),
             new Group("Security", "access keys"),
             new Group("Back up and recover", "mirror restore backup rebuild force-view"));

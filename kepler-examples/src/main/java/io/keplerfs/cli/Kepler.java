@@ -6,6 +6,7 @@ import io.keplerfs.cli.admin.DrainCommand;
 import io.keplerfs.cli.admin.EvictCommand;
 import io.keplerfs.cli.admin.ForceViewCommand;
 import io.keplerfs.cli.admin.GcCommand;
+import io.keplerfs.cli.admin.ImportCommand;
 import io.keplerfs.cli.admin.KeysCommand;
 import io.keplerfs.cli.admin.MirrorCommand;
 import io.keplerfs.cli.admin.OwnersCommand;
@@ -183,6 +184,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
                         new ProfileCommand(),
                         new LinkCommand(),
                         new KeysCommand(),
+                        new ImportCommand(),
                         new MirrorCommand(),
                         new WebhookCommand(),
                         new BackupCommand(),

@@ -7,6 +7,7 @@
  *
  * feed     reads the change feed of one bucket, and hands each key to a {@link io.keplerfs.follow.feed.Delivery}
  * targets  the file of targets, the way to one target, and how a target fails
+ * imports  copies a plain bucket of an S3 server into the cluster
  * webhook  the delivery that posts events
  * </pre>
  */

@@ -80,6 +80,7 @@ class LayersTest {
                     "ApplicationCalls AsyncSemaphore CallBudget CallWatcher ChunkBufferPool NodeContext"),
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
+            entry("follow.imports", "ImportRun"),
             entry("follow.targets", "FollowClock TargetLink TargetsFile"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
             entry(

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -437,8 +438,14 @@ class BrowseCommandsTest {
             assertThat(result.exitCode()).as(line + ": " + result.err()).isZero();
         }
         assertThat(ok("access list").out()).contains(box + "*").doesNotContain(scheme);
+        assertThat(Terminal.model()
+                        .parseArgs("import", "old", scheme + box)
+                        .subcommand()
+                        .matchedPositionalValue(1, ""))
+                .isEqualTo(box);
         assertThat(Terminal.commandsThatNameBuckets())
-                .isSubsetOf(lines.stream().map(line -> line.split(" ")[0]).toList());
+                .isSubsetOf(Stream.concat(lines.stream().map(line -> line.split(" ")[0]), Stream.of("import"))
+                        .toList());
     }
 
     @Test

@@ -97,6 +97,16 @@ final class ExampleScene implements AutoCloseable {
         return nodes.a().httpUri().orElseThrow().toString();
     }
 
+    private String s3Url() {
+        return nodes.a().s3Uri().orElseThrow().toString();
+    }
+
+    private String fromOwnS3Port(String line) throws IOException {
+        shell.export("AWS_ACCESS_KEY_ID", "examples");
+        shell.export("AWS_SECRET_ACCESS_KEY", KEY_SECRET);
+        return line.replace("http://minio.example:9000/photos photos", s3Url() + "/photos imported");
+    }
+
     private Path writeTargets() throws IOException {
         HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         receiver.createContext("/", exchange -> {
@@ -146,7 +156,7 @@ final class ExampleScene implements AutoCloseable {
                 .replaceAll("https?://(127\\.0\\.0\\.1|files\\.example):300\\d", url())
                 .replaceAll("(?<=[ =])/(?=tmp/|backup/|opt/)", "./")
                 .replaceAll(" \\[[A-Z][A-Z \\[\\]]*]", "");
-        assertThat(line.replace(url(), ""))
+        assertThat(line.replace(command.equals("import") ? s3Url() : url(), ""))
                 .as("calls only the nodes of the test")
                 .doesNotContainPattern("https?://");
         shell.run(
@@ -171,6 +181,7 @@ final class ExampleScene implements AutoCloseable {
             case "keys" -> withFingerprints(line);
             case "conflicts" -> line.replaceAll("\\bID\\b", conflict());
             case "watch" -> line + " --count 1";
+            case "import" -> fromOwnS3Port(line);
             case "restore" -> atPresent(line);
             case "drain" ->
                 line.contains("--cancel")

@@ -13,6 +13,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +56,9 @@ public final class OffsiteServer implements AutoCloseable {
             switch (kind) {
                 case "kepler" -> server.startKepler(home);
                 case "kepler-http" -> server.gateway = Optional.of(server.startKepler(home));
-                case "minio" -> server.startMinio(home);
+                case "minio" -> server.startMinio(home, Map.of());
+                case "minio-kms" ->
+                    server.startMinio(home, Map.of("MINIO_KMS_SECRET_KEY", "test:" + "A".repeat(43) + "="));
                 case "seaweedfs" -> server.startSeaweedFs(home);
                 default ->
                     throw new IllegalArgumentException("'" + kind + "' is not kepler, kepler-http, minio or seaweedfs");
@@ -81,18 +84,20 @@ public final class OffsiteServer implements AutoCloseable {
         return node.a().url();
     }
 
-    private void startMinio(Path home) throws IOException {
+    private void startMinio(Path home, Map<String, String> more) throws IOException {
+        Map<String, String> variables = new HashMap<>(more);
+        variables.putAll(Map.of(
+                "HOME", home.toString(),
+                "MINIO_CI_CD", "1",
+                "MINIO_UPDATE", "off",
+                "MINIO_BROWSER", "off",
+                "MINIO_CALLHOME_ENABLE", "off",
+                "MINIO_ROOT_USER", KEY_ID,
+                "MINIO_ROOT_PASSWORD", SECRET));
         run(
                 home,
                 List.of(ToolCheck.program("minio"), "server", "--quiet", "--address", "127.0.0.1:" + port, "data"),
-                Map.of(
-                        "HOME", home.toString(),
-                        "MINIO_CI_CD", "1",
-                        "MINIO_UPDATE", "off",
-                        "MINIO_BROWSER", "off",
-                        "MINIO_CALLHOME_ENABLE", "off",
-                        "MINIO_ROOT_USER", KEY_ID,
-                        "MINIO_ROOT_PASSWORD", SECRET));
+                variables);
     }
 
     private void startSeaweedFs(Path home) throws IOException {

@@ -1,7 +1,12 @@
 package io.keplerfs.base.s3;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.text.S3Notes;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** How S3 names a file. The endpoint and the events of webhooks must agree on it. */
@@ -21,6 +26,13 @@ public final class S3Names {
     /** Without quotes. */
     public static String etagOf(FileInfo file) {
         return OF_S3.matcher(file.notes().tag()).matches() ? file.tag() : file.etag() + NO_MD5;
+    }
+
+    /** The notes with these tags in place of their own. */
+    public static Notes withTags(Notes notes, Map<String, String> tags) {
+        JsonObject json = new JsonObject();
+        new TreeMap<>(tags).forEach(json::addProperty);
+        return tags.isEmpty() ? notes.without(S3Notes.TAGS) : notes.with(S3Notes.TAGS, json.toString());
     }
 
     /** Encodes a key as a form does, but keeps its slashes. */

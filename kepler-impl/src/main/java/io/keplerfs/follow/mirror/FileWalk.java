@@ -24,7 +24,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /** Runs one call for the files of a site, and counts what becomes of them. It goes on past a file that fails. */
-final class FileWalk extends BulkRun {
+public final class FileWalk extends BulkRun {
     private static final int WORKERS = 8;
     private static final Backoff PAUSES = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(2));
 
@@ -38,7 +38,7 @@ final class FileWalk extends BulkRun {
     private long bytes;
 
     /** Does the work for one file. It may run again after a failure. */
-    interface Job {
+    public interface Job {
         /** Empty if there is nothing to tell. */
         Optional<MirrorCopy.Finding> run() throws IOException;
 
@@ -47,19 +47,24 @@ final class FileWalk extends BulkRun {
     }
 
     /** Finds the files of a call, and submits them. */
-    interface Plan {
+    public interface Plan {
         MirrorCopy.Report submitTo(FileWalk walk) throws IOException;
     }
 
-    private FileWalk(TargetLink link, Consumer<MirrorCopy.Finding> listener) {
-        super(WORKERS, link.threads(), link.clock()::pauseCall, FileWalk::pauseAfter);
+    private FileWalk(TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener) {
+        super(workers, link.threads(), link.clock()::pauseCall, FileWalk::pauseAfter);
         this.clock = link.clock();
         this.listener = listener;
     }
 
     static MirrorCopy.Report execute(TargetLink link, Consumer<MirrorCopy.Finding> listener, Plan plan)
             throws IOException {
-        FileWalk walk = new FileWalk(link, listener);
+        return execute(link, WORKERS, listener, plan);
+    }
+
+    public static MirrorCopy.Report execute(
+            TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener, Plan plan) throws IOException {
+        FileWalk walk = new FileWalk(link, workers, listener);
         return walk.runToEnd(() -> plan.submitTo(walk));
     }
 
@@ -81,7 +86,7 @@ final class FileWalk extends BulkRun {
         }
     }
 
-    void submit(String key, Job job) {
+    public void submit(String key, Job job) {
         start(() -> {
             try {
                 perform(key, job);
@@ -133,7 +138,7 @@ final class FileWalk extends BulkRun {
     }
 
     /** Waits for all jobs, and sums them up. */
-    synchronized MirrorCopy.Report report(Optional<Instant> completeAt) {
+    public synchronized MirrorCopy.Report report(Optional<Instant> completeAt) {
         awaitIdle();
         return new MirrorCopy.Report(counts, bytes, completeAt);
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
  * that it cannot replace the claim. The copies keep the order of their files.
  */
 public final class SiteKeys {
-    static final String CLAIM = ".kepler/claim";
+    public static final String CLAIM = ".kepler/claim";
 
     public static final String RESERVED = ".kepler/";
     private static final String MOVED = RESERVED + "files/";

@@ -82,7 +82,7 @@ final class GoogleVersions {
             if (end.isPresent() && end.get().plus(OVERWRITE).isBefore(successor)) {
                 Listed marker =
                         new Listed(line.name(), 0, Optional.of("deleted-" + generationOf(line)), end.get(), true);
-                lines.add(new Line(marker, lines.isEmpty(), Optional.empty()));
+                lines.add(new Line(marker, "", lines.isEmpty(), Optional.empty()));
             }
             lines.add(line);
             successor = line.object().arrivedAt();

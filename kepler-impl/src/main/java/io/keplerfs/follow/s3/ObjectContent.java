@@ -32,6 +32,13 @@ record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Des
         return new Range(offset, offset + length);
     }
 
+    /** The whole object, beginning with the body of the answer that {@link #head} is from. */
+    InputStream continuing(InputStream opened) {
+        Range whole = new Range(0, sizeBytes());
+        whole.body = opened;
+        return whole;
+    }
+
     private InputStream open(long from, long end) throws IOException {
         boolean isWhole = from == 0 && end == sizeBytes();
         String range = from + "-" + (end - 1);

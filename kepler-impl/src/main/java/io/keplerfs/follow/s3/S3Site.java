@@ -29,7 +29,7 @@ public final class S3Site implements Site {
     static final Duration STALL = Duration.ofSeconds(30);
 
     /** The most that AWS lists at once. */
-    private static final int PAGE_KEYS = 1000;
+    static final int PAGE_KEYS = 1000;
 
     private interface Change {
         void run() throws IOException;

@@ -35,8 +35,11 @@ record ServerPage(List<Line> lines, Optional<SiteRequest> next, boolean hasGener
         this(lines, next, false);
     }
 
-    /** @param replacedAt when Google has deleted or overwritten this version */
-    record Line(Listed object, boolean isCurrent, Optional<Instant> replacedAt) {
+    /**
+     * @param etag empty for a marker
+     * @param replacedAt when Google has deleted or overwritten this version
+     */
+    record Line(Listed object, String etag, boolean isCurrent, Optional<Instant> replacedAt) {
         String name() {
             return object.key();
         }
@@ -82,6 +85,7 @@ record ServerPage(List<Line> lines, Optional<SiteRequest> next, boolean hasGener
                                 .or(() -> element.text("Generation").map(GoogleVersions.GENERATION::concat)),
                         Instant.parse(element.required("LastModified").text().strip()),
                         isMarker),
+                element.text("ETag").orElse(""),
                 element.name().equals("Contents") || isTrue(element, "IsLatest"),
                 element.text("DeletedTime")
                         .map(String::strip)

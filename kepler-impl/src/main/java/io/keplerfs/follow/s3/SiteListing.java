@@ -163,6 +163,20 @@ final class SiteListing {
                 !ofVersions);
     }
 
+    /** Lists the current objects of a bucket that no mirror has written, so every name is a key. */
+    ServerPage objects(String prefix, Optional<String> next) throws IOException {
+        SiteRequest first = prefix.isEmpty()
+                ? first(listsVersions())
+                : first(listsVersions()).withParameter("prefix", prefix);
+        ServerPage page = ofCurrent(next.map(SiteListing::requestAt).orElse(first), this::withoutGaps);
+        return new ServerPage(
+                page.lines().stream()
+                        .filter(line -> line.isCurrent() && !line.object().marker())
+                        .sorted(ORDER)
+                        .toList(),
+                page.next());
+    }
+
     /** Lists the names that {@link #hasAny} would find. */
     Page names(Optional<String> next) throws IOException {
         ServerPage page =

@@ -104,7 +104,7 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
             case "PUT" -> isOfUpload ? "UploadPart " + parameters.get("partNumber") + " of" : "PutObject";
             case "POST" -> isOfUpload ? "CompleteMultipartUpload" : "CreateMultipartUpload";
             case "DELETE" -> isOfUpload ? "AbortMultipartUpload" : "DeleteObject";
-            default -> "GetObject";
+            default -> parameters.containsKey("tagging") ? "GetObjectTagging" : "GetObject";
         };
     }
 

@@ -3,6 +3,7 @@
  *
  * <pre>
  * S3Site       the calls of a mirror
+ * S3Source     the calls of an import;  PlainHeaders for what its objects have besides their bytes
  * objects      ObjectUpload, ObjectContent;  ObjectHead and DescriptionHeader for what a file has besides its bytes
  * listings     SiteListing → PageGaps, GoogleVersions → ServerPage
  * names        EscapedNames and ProviderNames for keys that servers change;  FolderClashes for a file beside a folder of its name

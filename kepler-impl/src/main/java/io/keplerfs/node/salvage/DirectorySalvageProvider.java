@@ -1,11 +1,13 @@
 package io.keplerfs.node.salvage;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.SalvageProvider;
 import io.keplerfs.backend.disk.DirectoryReset;
 import io.keplerfs.follow.Sites;
+import io.keplerfs.follow.imports.ImportRun;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.targets.TargetsFile;
@@ -52,11 +54,21 @@ public final class DirectorySalvageProvider implements SalvageProvider {
         } catch (IllegalStateException missing) {
             throw new IOException(missing.getMessage(), missing);
         }
+        return Sites.copyOf(cluster, bucket, linkTo(target, "mirror"));
+    }
+
+    @Override
+    public BucketImport.Report runImport(BucketImport options, KeplerCluster cluster, String bucket)
+            throws IOException {
+        RequiredLibraries.check();
+        try (TargetLink link = linkTo(options.source(), "import")) {
+            return new ImportRun(options, cluster, bucket, link).run();
+        }
+    }
+
+    private static TargetLink linkTo(Target target, String label) {
         FollowClock clock = new MachineClock(System::currentTimeMillis);
-        return Sites.copyOf(
-                cluster,
-                bucket,
-                new TargetLink(target, clock, new NodeThreads("mirror").of("copy"), new SecureRandom()));
+        return new TargetLink(target, clock, new NodeThreads(label).of("copy"), new SecureRandom());
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.keplerfs.gateway.s3.protocol;
 import com.google.common.collect.ImmutableSortedMap;
 import com.google.common.collect.Maps;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.keplerfs.Notes;
+import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.Xml;
 import java.util.HashMap;
@@ -83,9 +83,7 @@ public record Tags(ImmutableSortedMap<String, String> values) {
 
     /** The notes with these tags in place of their own. */
     public Notes replaceIn(Notes notes) {
-        JsonObject json = new JsonObject();
-        values.forEach(json::addProperty);
-        return values.isEmpty() ? ObjectNote.TAGS.remove(notes) : ObjectNote.TAGS.set(notes, json.toString());
+        return S3Names.withTags(notes, values);
     }
 
     public Xml toXml() {
