@@ -3,6 +3,7 @@ package io.keplerfs.spi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -36,6 +37,11 @@ public abstract class ForwardingTransport implements Transport {
     @Override
     public boolean reachable(Peer peer) {
         return delegate.reachable(peer);
+    }
+
+    @Override
+    public Optional<Duration> silence(Peer peer, Lane lane) {
+        return delegate.silence(peer, lane);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.keplerfs.spi;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 
@@ -54,6 +55,16 @@ public interface Transport extends AutoCloseable {
      * and at once for a {@link #call}.
      */
     boolean reachable(Peer peer);
+
+    /**
+     * For how long the calls to a peer on this lane have made no progress: no byte of an answer has arrived, and no queued request
+     * has moved up. A reader asks a second node only after silence, so that a full link does not carry a chunk twice. Never blocks.
+     *
+     * @return empty if the transport cannot tell. Only whole answers count as progress then
+     */
+    default Optional<Duration> silence(Peer peer, Lane lane) {
+        return Optional.empty();
+    }
 
     /**
      * Proves this node's membership with the first of these secrets and accepts all of them from now on. Only after {@link

@@ -220,6 +220,13 @@ final class NodeRpc implements Rpc, Transport.Handler {
     }
 
     @Override
+    public Optional<Duration> silence(NodeId node, Lane lane) {
+        return node.equals(self)
+                ? Optional.empty()
+                : addressBook.apply(node).flatMap(member -> transport.silence(peer(member), lane));
+    }
+
+    @Override
     public String nameOf(NodeId node) {
         return addressBook.apply(node).map(MemberInfo::label).orElse(node.toString());
     }

@@ -85,7 +85,7 @@ class RegisterSimulationTest {
         "REFUSE_WITHOUT_FINISHING, 60",
         "READ_WITHOUT_FINISHING, 22",
         "CARRY_AT_FRESH_BALLOT, 26",
-        "REFUSE_FROM_CARRIED, 8",
+        "REFUSE_FROM_CARRIED, 9",
         "FORGET_FENCE, 29",
         "REFUSE_TIMES_AHEAD, 60",
         "DELETE_AT_OWN_TIME, 1"

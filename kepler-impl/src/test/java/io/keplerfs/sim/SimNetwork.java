@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,7 @@ public final class SimNetwork {
     private final Map<MessageKind, Long> bytes = new EnumMap<>(MessageKind.class);
     private long bytesBetweenNodes;
     private Weather weather;
+    private boolean reportsProgress;
     private Courier courier = (from, to, kind) -> 0;
 
     public SimNetwork(SimLoop world, Weather weather) {
@@ -78,6 +80,11 @@ public final class SimNetwork {
 
     public void courier(Courier next) {
         courier = next;
+    }
+
+    /** From now on a delay stands for a busy link, on which bytes keep arriving. */
+    public void reportProgress() {
+        reportsProgress = true;
     }
 
     /** Returns the size of all requests of this kind that have arrived, and of their answers. */
@@ -170,6 +177,11 @@ public final class SimNetwork {
         public boolean reachable(NodeId node) {
             Port port = ports.get(node);
             return port != null && !port.process.isDead() && isOpen(id, node);
+        }
+
+        @Override
+        public Optional<Duration> silence(NodeId node, Lane lane) {
+            return reportsProgress ? Optional.of(Duration.ZERO) : Optional.empty();
         }
 
         @Override

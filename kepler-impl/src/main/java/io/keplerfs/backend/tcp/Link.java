@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -82,6 +83,9 @@ final class Link {
     @GuardedBy("this")
     private boolean addressTaken;
 
+    /** When a request was last sent that others had waited for. */
+    private volatile long queueMovedNanos;
+
     Link(TransportContext context, Dialer dialer, Peer peer, Lane lane) {
         this.context = context;
         this.dialer = dialer;
@@ -92,6 +96,7 @@ final class Link {
         calls = new PendingCalls(lane, name);
         lastCalledNanos = context.now();
         lastQueriedNanos = lastCalledNanos;
+        queueMovedNanos = lastCalledNanos;
     }
 
     /** Returns the future answer, or null if this link was closed and another one must be created. */
@@ -152,6 +157,17 @@ final class Link {
     synchronized boolean reachable() {
         lastQueriedNanos = context.now();
         return state != State.RECONNECTING && state != State.DOWN && state != State.CLOSED;
+    }
+
+    /** Sent bytes count only while requests queue behind them, because the socket also takes bytes for a frozen peer. */
+    synchronized Optional<Duration> silence() {
+        if (connection == null) {
+            return Optional.empty();
+        }
+        long sentNanos = calls.hasQueued() ? connection.lastSentNanos() : queueMovedNanos;
+        long receivedNanos = connection.lastReceivedNanos();
+        long now = context.now();
+        return Optional.of(Duration.ofNanos(Math.min(now - sentNanos, now - receivedNanos)));
     }
 
     boolean hasPendingCalls() {
@@ -269,7 +285,11 @@ final class Link {
                 writer.add(FrameHeader.Type.REQUEST, call.id, call.request);
             }
             writer.flush();
-            calls.written(batch, context.now());
+            long now = context.now();
+            if (calls.hasQueued()) {
+                queueMovedNanos = now;
+            }
+            calls.written(batch, now);
         }
     }
 

@@ -175,6 +175,11 @@ public final class TcpTransport implements Transport {
     }
 
     @Override
+    public Optional<Duration> silence(Peer peer, Lane lane) {
+        return Optional.ofNullable(links.get(new LinkKey(peer, lane))).flatMap(Link::silence);
+    }
+
+    @Override
     public synchronized void use(Keyring newKeys) {
         Running now = running;
         if (now == null) {

@@ -5,6 +5,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
 import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Sends requests to the owners of a register and collects their answers. It also passes on what the answers say about
  * stages, and computes pauses and timeouts. Confined to the loop.
  */
-record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roundTimeout) {
+record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roundTimeout, PeerLatencies latencies) {
     /** First pause after losing a race, about one round trip on a local network. It doubles with each further one. */
     private static final Duration FIRST_PAUSE = Duration.ofMillis(4);
 

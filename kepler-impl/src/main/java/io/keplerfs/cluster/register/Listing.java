@@ -8,6 +8,7 @@ import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.ListResult.Entry;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.ring.Ring;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
@@ -37,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For a folder, an owner lists only one live key, without its ballot. If all owners list the same key, the folder
  * has a live file. Otherwise the listing asks all of them for the keys by name, so that ballots decide.
+ *
+ * <p>If a node stalls, the same step begins once more without it, and the first of them that ends counts.
  */
 final class Listing {
     /** Each node is asked for a little more than its share of the page, because keys are spread at random. */
@@ -64,6 +67,11 @@ final class Listing {
     private final Task task;
     private final List<Entry> entries = new ArrayList<>();
     private final Set<NodeId> failed = new HashSet<>();
+
+    /** The steps that race for the next keys, and the nodes that have stalled them. */
+    private final List<Step> racing = new ArrayList<>();
+
+    private final Set<NodeId> stalled = new HashSet<>();
     private final CompletableFuture<ListResult> result = new CompletableFuture<>();
     private String after;
     private int attempts;
@@ -83,6 +91,7 @@ final class Listing {
     }
 
     private void step() {
+        stalled.clear();
         Map<NodeId, List<Integer>> plan = new LinkedHashMap<>();
         long stage = 0;
         for (int shard = 0; shard < task.shardCount(); shard++) {
@@ -106,15 +115,32 @@ final class Listing {
         new Step(stage, plan).ask();
     }
 
+    /** Begins the step once more, if there are enough owners without this one. Two steps race at most, because all nodes may be busy. */
+    private void hedge(NodeId node) {
+        if (!stalled.add(node) || racing.size() > 1) {
+            return;
+        }
+        Map<NodeId, List<Integer>> plan = new LinkedHashMap<>();
+        long stage = 0;
+        for (int shard = 0; shard < task.shardCount(); shard++) {
+            OwnerSets ownerSets = acceptors.ownersOf(new RegisterKey(task.bucket(), shard, ""));
+            stage = ownerSets.stage();
+            if (acceptors.whyUnavailable(ownerSets, false) != null || !chooseOwners(ownerSets, shard, plan)) {
+                return;
+            }
+        }
+        new Step(stage, plan).ask();
+    }
+
     /**
-     * Adds nodes to the plan until it has a majority of every owner set. Nodes that are already in the plan come first.
+     * Adds nodes to the plan until it has a majority of every owner set. Nodes that are already in the plan come first, and slow ones last.
      */
     private boolean chooseOwners(OwnerSets ownerSets, int shard, Map<NodeId, List<Integer>> plan) {
         List<NodeId> candidates = new ArrayList<>(ownerSets.owners());
-        candidates.removeIf(owner -> failed.contains(owner) || !acceptors.reachable(owner));
+        candidates.removeIf(owner -> failed.contains(owner) || stalled.contains(owner) || !acceptors.reachable(owner));
         candidates.sort((a, b) -> Boolean.compare(isAskedAnyway(b, plan), isAskedAnyway(a, plan)));
         Set<NodeId> chosen = new HashSet<>();
-        for (NodeId candidate : candidates) {
+        for (NodeId candidate : acceptors.latencies().fastestFirst(candidates)) {
             if (!ownerSets.isMajority(chosen) && isNeeded(ownerSets, candidate, chosen)) {
                 chosen.add(candidate);
                 plan.computeIfAbsent(candidate, node -> new ArrayList<>()).add(shard);
@@ -182,6 +208,7 @@ final class Listing {
         }
 
         void ask() {
+            racing.add(this);
             waiting = plan.size();
             plan.forEach((node, shards) -> {
                 ListKeys page = new ListKeys(
@@ -199,7 +226,16 @@ final class Listing {
         }
 
         private void send(NodeId node, ListKeys page, BiConsumer<NodeId, Rows> merge, Runnable whenAllHaveAnswered) {
+            PeerLatencies.Read read = acceptors.latencies().begin(node, 0).whenStalled(() -> {
+                if (racing.contains(this)) {
+                    hedge(node);
+                }
+            });
             acceptors.ask(node, page.encode(), task.deadline(), (answer, failure) -> {
+                read.end(answer instanceof Rows);
+                if (!racing.contains(this)) {
+                    return;
+                }
                 if (answer instanceof Rows rows && !(rows.more() && rows.rows().isEmpty())) {
                     merge.accept(node, rows);
                 } else {
@@ -243,6 +279,10 @@ final class Listing {
 
         private void end(Runnable next) {
             if (!allAnswered) {
+                racing.remove(this);
+                if (!racing.isEmpty()) {
+                    return;
+                }
                 // A view was outdated or a node was lost. Other nodes may answer, and this node may know the new owners
                 // by now.
                 if (acceptors.isOver(task.deadline())) {
@@ -289,6 +329,7 @@ final class Listing {
         }
 
         private void addEntries() {
+            racing.clear();
             KeyAnswers deletedFolder = null;
             for (KeyAnswers key : complete) {
                 if (deletedFolder != null && !deletedFolder.folder.equals(key.folder)) {

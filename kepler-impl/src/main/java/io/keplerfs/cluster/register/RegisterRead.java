@@ -8,6 +8,7 @@ import io.keplerfs.cluster.register.RegisterRequest.Query;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * docs/internals/protocol.md#reads.
  */
 final class RegisterRead {
-    /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. */
+    /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. Also the least wait for a late value. */
     private static final Duration HEDGE_AFTER = Duration.ofMillis(25);
 
     private final AcceptorClient acceptors;
@@ -95,6 +96,11 @@ final class RegisterRead {
         private final OwnerSets ownerSets;
         private final Round round;
         private final Set<NodeId> unasked;
+        private final long begunNanos = acceptors.loop().nanoTime();
+
+        /** The answer of the owner that was asked for the value, or null if the call has failed. */
+        private final CompletableFuture<@Nullable RegisterAnswer> value = new CompletableFuture<>();
+
         private Loop.Timer hedge = () -> {};
 
         Queries(OwnerSets ownerSets) {
@@ -104,7 +110,7 @@ final class RegisterRead {
         }
 
         void start() {
-            Collection<NodeId> first = fastest.of(ownerSets, acceptors.loop().nanoTime());
+            Collection<NodeId> first = fastest.of(ownerSets, begunNanos);
             NodeId nearest = nearest(first);
             for (NodeId owner : first) {
                 ask(owner, owner.equals(nearest));
@@ -117,7 +123,12 @@ final class RegisterRead {
         private void ask(NodeId owner, boolean withValue) {
             unasked.remove(owner);
             Query query = new Query(ownerSets.stage(), key, withValue, withValue && onlySummary);
+            PeerLatencies.Read read = acceptors.latencies().begin(owner, 0);
             acceptors.ask(owner, query.encode(), deadline, (answer, failure) -> {
+                read.end(answer instanceof Found);
+                if (withValue) {
+                    value.complete(answer);
+                }
                 round.add(owner, answer, failure);
                 if (!round.isOver() && round.waiting().size() == unasked.size()) {
                     askOthers();
@@ -130,7 +141,33 @@ final class RegisterRead {
             if (unasked.isEmpty() && over.won()) {
                 fastest.remember(ownerSets, over.acked());
             }
-            decided(over);
+            decided(over, this);
+        }
+
+        /**
+         * Waits for the value, which is longer than the ballots and so often comes after them. Asking again costs a round trip, so
+         * the read waits at least as long as the ballots took.
+         */
+        void awaitValue(NodeId holder, Ballot ballot, List<NodeId> behind) {
+            if (value.isDone()) {
+                fetch(holder, ballot, behind);
+                return;
+            }
+            Loop loop = acceptors.loop();
+            long waitNanos = Math.max(HEDGE_AFTER.toNanos(), loop.nanoTime() - begunNanos);
+            CompletableFuture<Boolean> inVain = new CompletableFuture<>();
+            inVain.thenRun(() -> fetch(holder, ballot, behind));
+            Loop.Timer timer = loop.schedule(
+                    Duration.ofNanos(Math.max(0, Math.min(waitNanos, (deadline - loop.nanoTime()) / 2))),
+                    () -> inVain.complete(true));
+            value.thenAccept(answer -> {
+                timer.cancel();
+                if (answer instanceof Found late && hasValueOf(late, ballot)) {
+                    complete(late, behind);
+                } else {
+                    inVain.complete(true);
+                }
+            });
         }
 
         private void askOthers() {
@@ -142,7 +179,9 @@ final class RegisterRead {
         if (asked.contains(acceptors.self())) {
             return acceptors.self();
         }
-        List<NodeId> owners = asked.stream().filter(acceptors::reachable).toList();
+        List<NodeId> owners = acceptors
+                .latencies()
+                .withoutSlow(asked.stream().filter(acceptors::reachable).toList());
         return owners.isEmpty()
                 ? asked.iterator().next()
                 : owners.get(acceptors.loop().random().nextInt(owners.size()));
@@ -160,7 +199,7 @@ final class RegisterRead {
                         .isMajority(owner -> round.waiting().contains(owner) || votesFor(found.get(owner), newest));
     }
 
-    private void decided(Round round) {
+    private void decided(Round round, Queries queries) {
         Map<NodeId, Found> found = round.answers(Found.class);
         Ballot newest = newest(found);
         if (!round.won()) {
@@ -168,11 +207,11 @@ final class RegisterRead {
         } else if (!isAgreed(round, newest)) {
             finish();
         } else {
-            take(found, newest);
+            take(found, newest, queries);
         }
     }
 
-    private void take(Map<NodeId, Found> found, Ballot newest) {
+    private void take(Map<NodeId, Found> found, Ballot newest, Queries queries) {
         List<NodeId> holders = new ArrayList<>();
         List<NodeId> behind = new ArrayList<>();
         found.forEach((owner, answer) -> (answer.accepted().equals(newest) ? holders : behind).add(owner));
@@ -183,16 +222,21 @@ final class RegisterRead {
                 return;
             }
         }
-        fetch(holders.get(0), newest, behind);
+        queries.awaitValue(holders.get(0), newest, behind);
+    }
+
+    private static boolean hasValueOf(Found found, Ballot ballot) {
+        return found.withValue() && found.accepted().equals(ballot);
     }
 
     /** Asks again for the value, because the owner that was asked for it has not answered or has an older one. */
     private void fetch(NodeId holder, Ballot ballot, List<NodeId> behind) {
         Message query = new Query(acceptors.ownersOf(key).stage(), key, true, onlySummary).encode();
         acceptors.ask(holder, query, deadline, (answer, failure) -> {
-            if (answer instanceof Found found
-                    && found.withValue()
-                    && found.accepted().equals(ballot)) {
+            if (result.isDone()) {
+                return;
+            }
+            if (answer instanceof Found found && hasValueOf(found, ballot)) {
                 complete(found, behind);
             } else if (answer instanceof Found) {
                 finish();

@@ -18,9 +18,11 @@ import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
+import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -71,7 +73,8 @@ public final class Registers {
     public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup, Duration roundTimeout) {
         this.loop = loop;
         this.clock = clock;
-        this.acceptors = new AcceptorClient(loop, rpc, ownerLookup, roundTimeout);
+        this.acceptors =
+                new AcceptorClient(loop, rpc, ownerLookup, roundTimeout, new PeerLatencies(loop, rpc, Lane.CONTROL));
         this.queues = new WriteQueues(loop, roundTimeout, this::propose);
     }
 

@@ -6,6 +6,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.LentBuffer;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
@@ -14,7 +15,6 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,16 +28,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads chunks from any node with a good copy: from this node, then from the owners, then from former owners and all other nodes, because
- * ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
+ * Reads chunks from any node with a good copy: from this node, then from the owners, slow ones last, then from former owners and all other nodes,
+ * because ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
  * except for {@link #fetch}.
  *
  * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
  */
-public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff, Bandwidth bandwidth) {
-    /** A second owner is asked after this silence: several times what a healthy disk needs for 4 MB. */
-    private static final Duration HEDGE = Duration.ofMillis(400);
-
+public record ChunkFetcher(
+        Loop loop, Rpc rpc, Views views, ChunkHandoff handoff, Bandwidth bandwidth, PeerLatencies latencies) {
     /**
      * Reads {@code length} checked bytes of a chunk for a client.
      *
@@ -47,7 +45,7 @@ public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff
     public CompletableFuture<LentBuffer> fetch(
             ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, offset, length, verify, ownership);
-        loop.execute(fetch::askNext);
+        loop.execute(fetch::start);
         return fetch.result.thenApply(bytes -> {
             bandwidth.foreground(length);
             return bytes;
@@ -63,7 +61,7 @@ public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff
     CompletableFuture<Copy> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), true, ownership);
         fetch.forCopyTo(target);
-        loop.execute(fetch::askNext);
+        loop.execute(fetch::start);
         return fetch.result.thenApply(bytes -> new Copy(fetch.source, bytes));
     }
 
@@ -135,7 +133,14 @@ public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff
             }
         }
 
-        void askNext() {
+        void start() {
+            List<NodeId> ordered = latencies.fastestFirst(candidates);
+            candidates.clear();
+            candidates.addAll(ordered);
+            askNext();
+        }
+
+        private void askNext() {
             if (candidates.isEmpty()) {
                 addAllOthers();
             }
@@ -145,9 +150,9 @@ public record ChunkFetcher(Loop loop, Rpc rpc, Views views, ChunkHandoff handoff
                 return;
             }
             asked++;
-            Loop.Timer hedge = loop.schedule(HEDGE, this::askNext);
+            PeerLatencies.Read read = latencies.begin(node, length).whenStalled(this::askNext);
             loop.when(new ChunkClient(rpc).get(node, chunk.id(), offset, length, verify), (bytes, failure) -> {
-                hedge.cancel();
+                read.end(bytes != null);
                 asked--;
                 if (bytes != null) {
                     source = node;

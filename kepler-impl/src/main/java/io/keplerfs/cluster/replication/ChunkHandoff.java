@@ -9,9 +9,11 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
@@ -65,7 +67,7 @@ public final class ChunkHandoff {
         this.client = new ChunkClient(rpc);
         this.references = new ReferenceClient(loop, rpc);
         this.bandwidth = bandwidth;
-        this.fetcher = new ChunkFetcher(loop, rpc, views, this, bandwidth);
+        this.fetcher = new ChunkFetcher(loop, rpc, views, this, bandwidth, new PeerLatencies(loop, rpc, Lane.BULK));
         queue.handleWithoutTimeout(CHUNK, this::deliverChunk);
         queue.handleWithoutTimeout(MOVE, this::deliverMove);
 

@@ -10,6 +10,7 @@ import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -56,6 +57,11 @@ public interface Rpc {
      * Transport#reachable} is true.
      */
     boolean reachable(NodeId node);
+
+    /** See {@link Transport#silence}. */
+    default Optional<Duration> silence(NodeId node, Lane lane) {
+        return Optional.empty();
+    }
 
     /** False for a node that is known to own no data, and so is in no view. */
     default boolean ownsData(NodeId node) {

@@ -17,8 +17,10 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -92,6 +94,36 @@ class BrokenPeersTest {
         answer(raw.welcome(), "welcome back");
         assertThat(words(waiting)).isEqualTo("welcome back");
         assertThat(caller.transport().reachable(raw.peer())).isTrue();
+    }
+
+    @Test
+    void aPartOfAnAnswerEndsTheSilenceButAnotherRequestDoesNot() throws Exception {
+        Transport transport = caller.transport();
+        assertThat(transport.silence(raw.peer(), Lane.BULK)).isEmpty();
+        CompletableFuture<Message> call = caller.call(raw.peer(), Lane.BULK, message("?"));
+        SocketChannel connection = raw.welcome();
+        FrameReader reader = new FrameReader(connection, Lane.BULK, () -> {});
+        FrameHeader request = reader.next();
+        reader.head(request);
+        await().atMost(TIMEOUT).until(() -> silence().compareTo(SHORT) > 0);
+
+        caller.call(raw.peer(), Lane.BULK, message("?"));
+        reader.next();
+        assertThat(silence()).isGreaterThan(SHORT);
+
+        ByteArrayOutputStream frame = new ByteArrayOutputStream();
+        FrameWriter writer = new FrameWriter(Channels.newChannel(frame), () -> {});
+        writer.add(FrameHeader.Type.ANSWER, request.callId(), chunk(10_000));
+        writer.flush();
+        long sentNanos = System.nanoTime();
+        connection.write(ByteBuffer.wrap(frame.toByteArray(), 0, 5000));
+        await().atMost(TIMEOUT).until(() -> silence().toNanos() <= System.nanoTime() - sentNanos);
+        assertThat(call).isNotDone();
+        connection.close();
+    }
+
+    private Duration silence() throws IOException {
+        return caller.transport().silence(raw.peer(), Lane.BULK).orElse(Duration.ZERO);
     }
 
     @Test
