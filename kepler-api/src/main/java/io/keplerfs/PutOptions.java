@@ -300,6 +300,7 @@ public final class PutOptions {
 
     /**
      * The longest wait for a turn on a busy node and the commit together. A stream has it for its turn and for each free buffer too.
+     * A put waits longer for a slow link, as long as the chunks of earlier puts keep leaving.
      * A node that takes no byte of a chunk for 15 s counts
      * as failed, whatever this timeout is.
      */

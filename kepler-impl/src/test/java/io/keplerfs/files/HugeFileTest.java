@@ -6,6 +6,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.files.content.StreamChunker;
@@ -164,22 +165,24 @@ class HugeFileTest {
         AtomicLong numbers = new AtomicLong();
         VersionId version = new VersionId(new UUID(1, 1));
         Upload upload = new Upload(node, new Pin(version, VirtualCluster.BUCKET, "huge"), PutOptions.defaults());
-        StreamChunker chunker = new StreamChunker(
-                node.loop(),
-                node.disk(),
-                node.workers(),
-                node.limits().uploadBuffers(),
-                upload,
-                buffer -> buffer.remaining() == CHUNK
-                        ? SyntheticChunks.id(numbers.getAndIncrement())
-                        : ChunkId.of(buffer));
         UploadSource source = new UploadSource(
                 "files/huge",
                 new Sparse(bytes),
                 ProgressListener.NONE,
                 TestCalls.of("huge"),
                 node.workers().blocking());
-        Manifest manifest = cluster.await(chunker.store(source));
+        StreamChunker chunker = new StreamChunker(
+                node.loop(),
+                node.disk(),
+                node.workers(),
+                node.limits().uploadBuffers(),
+                upload,
+                source,
+                Patience.ENDLESS,
+                buffer -> buffer.remaining() == CHUNK
+                        ? SyntheticChunks.id(numbers.getAndIncrement())
+                        : ChunkId.of(buffer));
+        Manifest manifest = cluster.await(chunker.store());
         assertThat(upload.owners()).hasSize(1);
         RegisterKey key = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "huge");
         ChangeResult outcome = cluster.await(node.registers()

@@ -29,6 +29,11 @@ public interface Patience {
         return completedFuture(!isOver());
     }
 
+    /** Returns {@link Long#MAX_VALUE} while no time limit runs. Queues may use it to serve the most urgent write first. */
+    default long nanosLeft() {
+        return Long.MAX_VALUE;
+    }
+
     /** Returns a patience that is also over when the future is done. */
     default Patience until(Future<?> givenUp) {
         Patience outer = this;
@@ -41,6 +46,11 @@ public interface Patience {
             @Override
             public CompletableFuture<Boolean> confirm() {
                 return outer.confirm().thenApply(waits -> waits && !givenUp.isDone());
+            }
+
+            @Override
+            public long nanosLeft() {
+                return outer.nanosLeft();
             }
         };
     }

@@ -3,6 +3,7 @@ package io.keplerfs.files.content;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
@@ -11,6 +12,7 @@ import io.keplerfs.files.context.IncomingChunk;
 import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.context.UploadWindow;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
@@ -46,6 +48,8 @@ public final class StreamChunker {
     private final ChunkBufferPool buffers;
     private final Upload upload;
     private final PutOptions options;
+    private final UploadSource source;
+    private final UploadWindow.Place place;
     private final Function<ByteBuffer, ChunkId> hash;
 
     /** The ids of the chunks in their order: 32 bytes each, 8 MB for a terabyte. */
@@ -69,6 +73,8 @@ public final class StreamChunker {
             NodeContext.Workers workers,
             ChunkBufferPool buffers,
             Upload upload,
+            UploadSource source,
+            Patience patience,
             Function<ByteBuffer, ChunkId> hash) {
         this.loop = loop;
         this.disk = disk;
@@ -76,15 +82,18 @@ public final class StreamChunker {
         this.buffers = buffers;
         this.upload = upload;
         this.options = upload.options();
+        this.source = source;
+        this.place = buffers.window().enter(loop, options, patience, source::readBytes);
         this.hash = hash;
     }
 
     /**
      * Stores the stream to its end. Completes when every chunk is as durable as asked for. Thread-safe. Called once.
      */
-    public CompletableFuture<Manifest> store(UploadSource source) {
+    public CompletableFuture<Manifest> store() {
         source.onCancel(this::fail);
-        loop.execute(() -> readNext(source));
+        loop.when(stored, (manifest, failure) -> place.leave());
+        loop.execute(this::readNext);
         return stored;
     }
 
@@ -104,13 +113,19 @@ public final class StreamChunker {
         });
     }
 
-    private void readNext(UploadSource source) {
+    private void readNext() {
         if (window.size() >= WINDOW) {
-            awaitFirst(dataIds, () -> readNext(source));
-        } else if ((slow || isUnprovenInCrowd(source)) && !stored.isDone()) {
-            read(new IncomingChunk(disk, buffers, null), source);
+            awaitFirst(dataIds, this::readNext);
+        } else if (!stored.isDone()) {
+            after(place.awaitRoom(), admitted -> readAdmitted());
+        }
+    }
+
+    private void readAdmitted() {
+        if ((slow || isUnprovenInCrowd()) && !stored.isDone()) {
+            read(new IncomingChunk(disk, buffers, null));
         } else {
-            withBuffer(buffer -> read(new IncomingChunk(disk, buffers, buffer), source));
+            withBuffer(buffer -> read(new IncomingChunk(disk, buffers, buffer)));
         }
     }
 
@@ -118,7 +133,7 @@ public final class StreamChunker {
      * It takes a moment to find out that a stream is slow, and hundreds of such moments would hold up all other uploads. So a new
      * stream of the gateway joins a long queue for buffers only with a whole chunk.
      */
-    private boolean isUnprovenInCrowd(UploadSource source) {
+    private boolean isUnprovenInCrowd() {
         return source.isPushed() && sizeBytes == 0 && buffers.isCrowded() && IncomingChunk.canUseFile(disk, buffers);
     }
 
@@ -132,8 +147,9 @@ public final class StreamChunker {
         });
     }
 
-    private void read(IncomingChunk chunk, UploadSource source) {
+    private void read(IncomingChunk chunk) {
         long begunNanos = loop.nanoTime();
+        place.beginRead();
         CompletableFuture<@Nullable ByteBuffer> read = source.fill(chunk, buffers.sizeBytes());
         if (source.mayBlock()) {
             checkSpeed(chunk, begunNanos, read);
@@ -141,11 +157,12 @@ public final class StreamChunker {
         read.whenComplete((buffer, failure) -> {
             if (failure == null) {
                 loop.execute(() -> {
+                    place.endRead();
                     slow = buffer == null && loop.nanoTime() - begunNanos > LONGEST_FILL.toNanos();
                     if (buffer == null) {
-                        load(chunk, source);
+                        load(chunk);
                     } else {
-                        filled(buffer, source);
+                        filled(buffer);
                     }
                 });
             } else {
@@ -175,29 +192,31 @@ public final class StreamChunker {
     }
 
     /** Gets a buffer for a chunk that a slow stream has completed in a file. */
-    private void load(IncomingChunk chunk, UploadSource source) {
+    private void load(IncomingChunk chunk) {
         CompletableFuture<ByteBuffer> loaded =
                 buffers.acquire(loop, options.timeout()).thenApplyAsync(chunk::load, workers.spooling());
         loaded.whenCompleteAsync((buffer, failure) -> chunk.close(), workers.spooling());
-        after(loaded, buffer -> filled(buffer, source));
+        after(loaded, buffer -> filled(buffer));
     }
 
-    private void filled(ByteBuffer buffer, UploadSource source) {
+    private void filled(ByteBuffer buffer) {
         boolean last = buffer.limit() < buffer.capacity();
         if (stored.isDone() || !buffer.hasRemaining()) {
             buffers.release(buffer);
         } else {
-            sizeBytes += buffer.limit();
-            send(buffer);
+            int bytes = buffer.limit();
+            sizeBytes += bytes;
+            place.sent(bytes, send(buffer).thenCompose(ChunkWrite::durable));
         }
         if (last) {
+            place.leave();
             awaitAll(dataIds, this::describe);
         } else {
-            readNext(source);
+            readNext();
         }
     }
 
-    private void send(ByteBuffer buffer) {
+    private CompletableFuture<ChunkWrite> send(ByteBuffer buffer) {
         int bytes = buffer.remaining();
         CompletableFuture<ChunkId> id = CompletableFuture.supplyAsync(() -> hash.apply(buffer), workers.hashing());
         CompletableFuture<ChunkWrite> write = upload.send(id, buffer);
@@ -205,6 +224,7 @@ public final class StreamChunker {
         write.thenCompose(ChunkWrite::awaited).whenComplete((done, failure) -> buffers.replace(buffer, sent));
 
         window.add(new SentChunk(write, id, bytes));
+        return write;
     }
 
     /** Waits until the oldest chunk in the window is durable, and records which owners have it. */

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
 import io.keplerfs.cluster.replication.ReplicationQueue;
@@ -64,10 +65,17 @@ public final class Upload {
     }
 
     /** Stores a stream to its end. Thread-safe. */
-    public CompletableFuture<Manifest> store(UploadSource source) {
+    public CompletableFuture<Manifest> store(UploadSource source, Patience patience) {
         return new StreamChunker(
-                        loop, node.disk(), node.workers(), node.limits().uploadBuffers(), this, ChunkId::of)
-                .store(source);
+                        loop,
+                        node.disk(),
+                        node.workers(),
+                        node.limits().uploadBuffers(),
+                        this,
+                        source,
+                        patience,
+                        ChunkId::of)
+                .store();
     }
 
     /** Stores one chunk. Completes when it is durable. Thread-safe. */

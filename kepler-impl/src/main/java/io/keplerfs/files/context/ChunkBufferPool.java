@@ -18,6 +18,7 @@ public final class ChunkBufferPool {
     private final int sizeBytes;
     private final int count;
     private final Path directory;
+    private final UploadWindow window;
     private final AsyncSemaphore permits;
     /** One permit for each buffer that may be replaced while slow owners still read it. */
     private final Semaphore replacements;
@@ -29,6 +30,7 @@ public final class ChunkBufferPool {
         this.sizeBytes = sizeBytes;
         this.count = count;
         this.directory = directory;
+        this.window = new UploadWindow(sizeBytes);
         this.replacements = new Semaphore(count);
         this.permits = new AsyncSemaphore(
                 count,
@@ -37,6 +39,11 @@ public final class ChunkBufferPool {
 
     public int sizeBytes() {
         return sizeBytes;
+    }
+
+    /** An upload needs room in it before it asks for a buffer. */
+    public UploadWindow window() {
+        return window;
     }
 
     Path directory() {

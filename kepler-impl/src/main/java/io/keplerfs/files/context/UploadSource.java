@@ -65,7 +65,8 @@ public final class UploadSource {
     /** What {@link #first} has read and {@link #fill} has not yet taken. */
     private ByteBuffer ahead = ByteBuffer.allocate(0);
 
-    private long readBytes;
+    /** Only the running read changes it. */
+    private volatile long readBytes;
 
     private @Nullable Hasher sha256;
     private LongFunction<CompletableFuture<?>> chunkCheck = bytes -> CompletableFuture.completedFuture(null);
@@ -130,6 +131,11 @@ public final class UploadSource {
     /** @param check gets the number of bytes that were read so far. If it fails, so does the {@link #fill} */
     public void checkBeforeEachChunk(LongFunction<CompletableFuture<?>> check) {
         chunkCheck = check;
+    }
+
+    /** The number of bytes that were taken from the stream. */
+    public long readBytes() {
+        return readBytes;
     }
 
     /** Whether a read may have to wait for bytes. */
@@ -294,7 +300,8 @@ public final class UploadSource {
     }
 
     private void count(ByteBuffer bytes) {
-        readBytes += bytes.remaining();
+        long before = readBytes;
+        readBytes = before + bytes.remaining();
         if (sha256 != null) {
             sha256.putBytes(bytes.duplicate());
         }

@@ -97,9 +97,9 @@ public record ChunkedPut(
     }
 
     /** Stores the chunks of a stream, as long as the quota of the bucket has room for them. */
-    CompletableFuture<Manifest> store(RegisterKey register, Upload upload, UploadSource source) {
+    CompletableFuture<Manifest> store(RegisterKey register, Upload upload, UploadSource source, Patience patience) {
         source.checkBeforeEachChunk(readBytes -> quotas.checkEarly(register, readBytes, upload.options()));
-        return upload.store(source);
+        return upload.store(source, patience);
     }
 
     private CompletableFuture<Target> findTarget(String bucket, String key, PutOptions options, Patience patience) {

@@ -49,7 +49,7 @@ public record FileWriter(
                         bucket,
                         key,
                         options,
-                        (register, upload) -> chunkedPut.store(register, upload, source),
+                        (register, upload) -> chunkedPut.store(register, upload, source, patience),
                         gate,
                         patience)
                 : ChunkedPut.withLastNotes(asked)

@@ -63,7 +63,7 @@ public record Parts(
         return whileOpen(name, number, given.timeout(), record -> {
             BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> store =
                     (register, upload) -> writer.chunkedPut()
-                            .store(register, upload, source)
+                            .store(register, upload, source, patience)
                             .thenCompose(manifest ->
                                     tagOf(given, sha256).thenCompose(tag -> tagged(record, number, manifest, tag)));
             return writer.chunkedPut()

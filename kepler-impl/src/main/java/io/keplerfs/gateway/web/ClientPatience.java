@@ -96,6 +96,12 @@ public final class ClientPatience implements Patience {
     }
 
     @Override
+    public long nanosLeft() {
+        long limit = limitNanos;
+        return limit == Long.MAX_VALUE || awaitsCommit ? Long.MAX_VALUE : limit - (nanoClock.getAsLong() - sinceNanos);
+    }
+
+    @Override
     public CompletableFuture<Boolean> confirm() {
         if (nanoClock.getAsLong() - lookedNanos < LOOK_LASTS_NANOS && probed.isDone()) {
             return completedFuture(!isOver());
