@@ -13,6 +13,7 @@ import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.follow.s3.S3Source;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -37,6 +38,9 @@ public final class ImportRun {
     private Optional<ListOptions> nextFiles = Optional.empty();
     private boolean hasBucket;
 
+    /** Set before the first key is submitted. The workers read it. */
+    private volatile boolean encrypts;
+
     /** The highest key that the source has listed. No key is empty. */
     private String highest = "";
 
@@ -57,6 +61,7 @@ public final class ImportRun {
                 options,
                 source,
                 bucket,
+                () -> encrypts,
                 () -> VersionId.notBefore(
                         link.clock().wall().toEpochMilli(), link.random().nextLong()),
                 tally);
@@ -107,7 +112,7 @@ public final class ImportRun {
     /** Returns whether it exists then. An access key that may not create buckets can import into one that exists. */
     private boolean findOrCreateBucket() throws IOException {
         try {
-            cluster.bucketInfo(bucket.name());
+            encrypts = cluster.bucketInfo(bucket.name()).settings().notes().containsKey(S3Notes.ENCRYPTION);
         } catch (NotFoundException absent) {
             if (options.isDryRun()) {
                 return false;

@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -24,7 +25,12 @@ import java.util.function.Supplier;
  * the source has deleted the object meanwhile. Thread-safe.
  */
 record ObjectImport(
-        BucketImport options, S3Source source, Bucket bucket, Supplier<VersionId> newIds, ImportTally tally) {
+        BucketImport options,
+        S3Source source,
+        Bucket bucket,
+        BooleanSupplier encrypts,
+        Supplier<VersionId> newIds,
+        ImportTally tally) {
     /** A put of an array needs no thread for its stream, and a remote client can repeat it. */
     private static final int MAX_ARRAY_BYTES = 1 << 20;
 
@@ -78,7 +84,12 @@ record ObjectImport(
         }
         try (S3Source.Download object = opened.get()) {
             Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
-            Notes notes = notesOf(object).withTag(check.map(ETagCheck::etag).orElse(""));
+            // An MD5 in the clear would let anybody test guesses about an encrypted content.
+            Notes notes = notesOf(object)
+                    .withTag(
+                            encrypts.getAsBoolean()
+                                    ? ""
+                                    : check.map(ETagCheck::etag).orElse(""));
             VersionId id = newIds.get();
             // The listing is older than the download. So if the two differ, the next import copies again.
             PutOptions put = condition

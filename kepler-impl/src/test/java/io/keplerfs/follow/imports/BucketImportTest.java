@@ -201,6 +201,24 @@ class BucketImportTest {
     }
 
     @Test
+    void anEncryptedBucketGetsNoMd5AndFollowsChanges() throws IOException {
+        String rule =
+                "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256"
+                        + "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+        cluster.changeBucket("photos", settings -> settings.withNote(S3Notes.ENCRYPTION, rule));
+        source.put("a", "old");
+        source.put("large", large());
+        run(plain);
+        source.put("a", "new");
+        source.objects.get("large").tags = Map.of("k", "v");
+
+        assertThat(run(plain)).isEqualTo("a COPIED, large RETAGGED");
+        assertThat(text("a")).isEqualTo("new");
+        assertThat(photos.get("large")).isEqualTo(large());
+        assertThat(file("a").notes().tag()).isEmpty();
+    }
+
+    @Test
     void aLostAnswerWritesNothingTwice(KeplerTestCluster nodes) throws IOException {
         source.put("a", "a");
         nodes.loseNextAnswer();
