@@ -2,8 +2,10 @@ package io.keplerfs;
 
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
@@ -11,7 +13,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -243,9 +244,7 @@ public interface Bucket {
      */
     default byte[] get(String key) throws KeplerException {
         try (FileStream content = open(key)) {
-            byte[] bytes = new byte[smallSize(content.info())];
-            int count = content.readNBytes(bytes, 0, bytes.length);
-            return count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
+            return readWhole(content, smallSize(content.info()));
         } catch (KeplerException outcome) {
             throw outcome;
         } catch (IOException impossible) { // only a closed stream throws one
@@ -262,6 +261,22 @@ public interface Bucket {
                 return CompletableFuture.failedFuture(tooLarge);
             }
         }));
+    }
+
+    /** Copies once if all bytes arrive together. Otherwise memory grows with them, so a caller that waits holds little. */
+    private static byte[] readWhole(InputStream content, int sizeBytes) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(content);
+        int first = in.read();
+        if (first < 0) {
+            return new byte[0];
+        }
+        in.unread(first);
+        if (in.available() < sizeBytes) {
+            return in.readNBytes(sizeBytes);
+        }
+        byte[] bytes = new byte[sizeBytes];
+        new DataInputStream(in).readFully(bytes);
+        return bytes;
     }
 
     private static int smallSize(FileInfo file) throws InvalidRequestException {
