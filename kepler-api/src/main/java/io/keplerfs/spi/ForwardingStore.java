@@ -129,6 +129,11 @@ public abstract class ForwardingStore implements Store {
     }
 
     @Override
+    public void compact() {
+        delegate.compact();
+    }
+
+    @Override
     public Usage usage() {
         return delegate.usage();
     }

@@ -200,6 +200,12 @@ public interface Store extends AutoCloseable {
         return CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * Tells the store that many registers were removed for good. It should give their space back soon, even if it must copy more
+     * for that than it usually would. Returns at once.
+     */
+    default void compact() {}
+
     /** The present use of the disk. Cheap. */
     Usage usage();
 
@@ -254,11 +260,28 @@ public interface Store extends AutoCloseable {
      * @param chunkBytes size of the live chunks in bytes
      * @param freeBytes free bytes on the disk, {@link Long#MAX_VALUE} if unlimited
      * @param totalBytes size of the disk, {@link Long#MAX_VALUE} if unlimited
+     * @param registerBytes about the size of the values of registers, which hold the content of small files. A store may leave out
+     *     short values, and be a few seconds behind
      */
-    record Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes) {
+    record Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes) {
+        /** For a store that does not count its registers. */
+        public Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes) {
+            this(chunks, chunkBytes, freeBytes, totalBytes, 0);
+        }
+
         /** For a disk without limits. */
         public Usage(long chunks, long chunkBytes, long freeBytes) {
             this(chunks, chunkBytes, freeBytes, Long.MAX_VALUE);
+        }
+
+        /** The same use, with this size of the registers. */
+        public Usage withRegisterBytes(long bytes) {
+            return new Usage(chunks, chunkBytes, freeBytes, totalBytes, bytes);
+        }
+
+        /** Bytes of chunks and registers together. */
+        public long usedBytes() {
+            return chunkBytes + registerBytes;
         }
 
         /** Reserved for the metadata: 64 MiB, which its log may need, or 1/32 of a small disk. */
@@ -515,8 +538,20 @@ public interface Store extends AutoCloseable {
         /** Removes the register, if there is one. */
         void removeRegister(RegisterKey key);
 
-        /** Removes the register from every query, if there is one. A store on disk keeps the row elsewhere for operators. */
+        /** Removes the register from every query, if there is one. A store on disk keeps the row elsewhere for operators, until {@link #purgeSetAside}. */
         void setAsideRegister(RegisterKey key);
+
+        /**
+         * Deletes rows that were set aside. Their age counts from the first call after the last of them was set aside. Of many it
+         * deletes only some, so call it until none is left. The default is for stores that keep none.
+         *
+         * @param keptFor the age at which they are deleted
+         * @param olderReleases whether rows that only releases without this method have set aside are deleted at any age
+         * @return number of deleted rows
+         */
+        default int purgeSetAside(Duration keptFor, boolean olderReleases) {
+            return 0;
+        }
 
         /**
          * Records the reference as INTENT, unless this chunk and upload have one in any state.

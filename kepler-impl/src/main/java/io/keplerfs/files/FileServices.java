@@ -100,7 +100,8 @@ public final class FileServices {
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
 
-        ManifestCatchUp catchUp = new ManifestCatchUp(views, registerReader, node.queue());
+        ManifestCatchUp catchUp =
+                new ManifestCatchUp(views, registerReader, node.queue(), node.chunkHandoff(), node.loop());
         catchUp.start();
         SeenVersions seen = new SeenVersions();
         historyReader = new HistoryReader(chunks);

@@ -38,6 +38,7 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.ClusterMerge;
+import io.keplerfs.cluster.view.FormerRegisters;
 import io.keplerfs.cluster.view.LevelAdmin;
 import io.keplerfs.cluster.view.NonOwnerEntry;
 import io.keplerfs.cluster.view.Ownership;
@@ -317,7 +318,9 @@ public final class NodeParts {
     private Repair buildRepair(RepairContext context, AntiEntropy antiEntropy) {
         Handover handover = new Handover(context, antiEntropy);
         Drain drain = new Drain(context, antiEntropy, handover, viewAdmin);
-        RegisterTransfer transfer = new RegisterTransfer(loop, rpc, store, views);
+        RegisterTransfer transfer = new RegisterTransfer(loop, rpc, store, views, context.handoff()::turnToFetch);
+        FormerRegisters former = new FormerRegisters(
+                loop, store, views, registers, policy.retention().surplusCopy());
         GarbageCollector collector = new GarbageCollector(context, antiEntropy, handover);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
         ManifestAudit audit = new ManifestAudit(context, cluster.versionChunks());
@@ -333,7 +336,7 @@ public final class NodeParts {
                 scrub::start,
                 antiEntropy::start,
                 new DamagedRegisters(loop, store, registers)::start);
-        return new Repair(new OwnershipChange(views, transfer, antiEntropy, handover, drain), server, jobs);
+        return new Repair(new OwnershipChange(views, transfer, antiEntropy, handover, drain, former), server, jobs);
     }
 
     private void tellViewChanges() {

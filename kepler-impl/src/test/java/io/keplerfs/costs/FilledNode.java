@@ -135,10 +135,14 @@ final class FilledNode implements AutoCloseable {
         cluster.createBucket("waiting");
         cluster.bucket("waiting").put("file", SMALL);
         store.write(tables -> {
-                    RegisterRow row = tables.register(BucketRecord.UNRECORDED.registerOf("waiting", "file"));
+                    RegisterRow row = tables.register(BucketRecord.UNRECORDED
+                            .withShards(BucketRecord.SPREAD_SHARDS)
+                            .registerOf("waiting", "file"));
                     VersionId id = RegisterValue.decode(row.value()).id();
                     for (int i = 0; i < things; i++) {
-                        RegisterKey key = BucketRecord.UNRECORDED.registerOf("waiting", "pending-" + i);
+                        RegisterKey key = BucketRecord.UNRECORDED
+                                .withShards(BucketRecord.SPREAD_SHARDS)
+                                .registerOf("waiting", "pending-" + i);
                         tables.putPendingWrite(new PendingWriteRow(key, id, row.accepted(), row.value()));
                     }
                     return row;
@@ -183,7 +187,8 @@ final class FilledNode implements AutoCloseable {
     @CanIgnoreReturnValue
     FileInfo newConflict() throws IOException {
         FileInfo file = box.put("files/" + newName(), SMALL);
-        RegisterKey key = BucketRecord.UNRECORDED.registerOf("box", file.key());
+        RegisterKey key =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf("box", file.key());
         return store.write(tables -> {
                     RegisterRow row = tables.register(key);
                     RegisterValue loser = RegisterValue.decode(row.value());

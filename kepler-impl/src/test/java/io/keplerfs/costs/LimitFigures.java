@@ -176,7 +176,9 @@ class LimitFigures {
             cluster.changeBucket("box", settings -> settings.withVersioning(BucketSettings.Versioning.ON));
             Bucket box = cluster.bucket("box");
             box.put("key", new byte[100]);
-            long count = plantPages(BucketRecord.UNRECORDED.registerOf("box", "key"));
+            long count = plantPages(BucketRecord.UNRECORDED
+                    .withShards(BucketRecord.SPREAD_SHARDS)
+                    .registerOf("box", "key"));
             System.out.println("versions of the key: " + count);
 
             assertThatThrownBy(() -> box.put("key", new byte[100]))

@@ -68,7 +68,7 @@ class ChangeFeedTest {
     }
 
     private static RegisterKey register(String key) {
-        return BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, key);
+        return BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, key);
     }
 
     @Test

@@ -52,7 +52,8 @@ class ConflictListingTest {
         FileServices services = cluster.node(1).cluster.services();
         Duration timeout = Duration.ofSeconds(10);
         cluster.put(1, key, new byte[1]);
-        RegisterKey file = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, key);
+        RegisterKey file =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, key);
         RegisterValue loser = cluster.await(services.versions.newest(file, timeout));
         byte[] record = new ConflictRecord(VersionId.NONE, 1, loser).toBytes();
         cluster.await(services.committer.commit(

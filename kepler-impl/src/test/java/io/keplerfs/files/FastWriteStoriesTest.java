@@ -418,7 +418,8 @@ class FastWriteStoriesTest {
         VirtualCluster cluster = new VirtualCluster(3);
         isolate(cluster, 1);
         cluster.put(2, "a", content(1));
-        RegisterKey file = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+        RegisterKey file =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, "a");
         cluster.pass(Duration.ofSeconds(1));
         RegisterValue put = RegisterValue.decode(
                 cluster.look(2, tables -> tables.register(file)).value());

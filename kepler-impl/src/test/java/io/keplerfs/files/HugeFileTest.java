@@ -184,7 +184,9 @@ class HugeFileTest {
                         : ChunkId.of(buffer));
         Manifest manifest = cluster.await(chunker.store());
         assertThat(upload.owners()).hasSize(1);
-        RegisterKey key = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "huge");
+        RegisterKey key = BucketRecord.UNRECORDED
+                .withShards(BucketRecord.SPREAD_SHARDS)
+                .registerOf(VirtualCluster.BUCKET, "huge");
         ChangeResult outcome = cluster.await(node.registers()
                 .change(key, version, false, ChangeFunction.overwriteWith(manifest.toBytes()), false, TIMEOUT));
         assertThat(outcome).isInstanceOf(ChangeResult.Done.class);

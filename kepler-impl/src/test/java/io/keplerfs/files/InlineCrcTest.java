@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks who looks at the CRC of a small file, and who at its hash. */
 class InlineCrcTest {
     private static final byte[] CONTENT = {1, 2, 3, 4, 5};
-    private static final RegisterKey KEY = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+    private static final RegisterKey KEY =
+            BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, "a");
 
     @ParameterizedTest
     @CsvSource({"TWO, false", "THREE, true"})

@@ -118,7 +118,8 @@ class JoinLifeCycleTest {
 
     /** Reads as a rebuild does. It does not find chunks in the trash. */
     private byte[] salvaged(String key) throws IOException {
-        RegisterKey register = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, key);
+        RegisterKey register =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, key);
         return SalvagedVersionReader.of(
                         register,
                         cluster.look(1, tables -> tables.register(register)).value())

@@ -161,7 +161,9 @@ class NewBucketTest {
         NodeContext node = cluster.node(1).parts;
         cluster.await(node.registers()
                 .change(
-                        BucketRecord.UNRECORDED.registerOf(BUCKET, "late"),
+                        BucketRecord.UNRECORDED
+                                .withShards(BucketRecord.SPREAD_SHARDS)
+                                .registerOf(BUCKET, "late"),
                         cluster.await(node.registers().newVersion()),
                         false,
                         ChangeFunction.overwriteWith(
@@ -178,6 +180,15 @@ class NewBucketTest {
             assertThat(cluster.<List<RegisterRow>>look(number, tables -> tables.registersAfter(null, 1000)))
                     .noneMatch(row -> row.key().bucket().equals(BUCKET));
         }
+    }
+
+    @Test
+    void aDeleteLeavesNoMoreNoticesThanABucketOfSixteenShardsNeeds() {
+        cluster.await(cluster.node(1).cluster.deleteBucketAsync(BUCKET));
+
+        assertThat(cluster.<List<RegisterRow>>look(1, tables -> tables.registersAfter(null, 1000)))
+                .filteredOn(row -> BucketRecord.isDeleteNotice(row.key()))
+                .hasSize(BucketRecord.DEFAULT_SHARDS);
     }
 
     /** A forced view goes on with a survivor that has the files of a bucket, and the delete of its namesake in place of its record. */
@@ -281,7 +292,12 @@ class NewBucketTest {
         int other = stale % 6 + 1;
         String key = IntStream.range(0, 100)
                 .mapToObj(i -> "key-" + i)
-                .filter(name -> views.ownersOf(BucketRecord.UNRECORDED.registerOf(BUCKET, name)).owners().stream()
+                .filter(name -> views
+                                .ownersOf(BucketRecord.UNRECORDED
+                                        .withShards(BucketRecord.SPREAD_SHARDS)
+                                        .registerOf(BUCKET, name))
+                                .owners()
+                                .stream()
                                 .filter(ofRecord::contains)
                                 .count()
                         < 2)

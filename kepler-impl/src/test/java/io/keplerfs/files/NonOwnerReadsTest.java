@@ -39,7 +39,8 @@ class NonOwnerReadsTest {
     }
 
     private static boolean owns(VirtualCluster cluster, int node, String key) {
-        RegisterKey register = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, key);
+        RegisterKey register =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, key);
         return !cluster.look(node, tables -> tables.register(register))
                 .accepted()
                 .isZero();

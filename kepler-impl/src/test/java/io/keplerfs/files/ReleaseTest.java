@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Test;
 /** Checks when references are released and renewed. Runs whole nodes under virtual time, with days of ten minutes. */
 @Tag("long")
 class ReleaseTest {
-    private static final RegisterKey FILE = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+    private static final RegisterKey FILE =
+            BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, "a");
     private static final ChunkId CHUNK = chunks(content(1)).get(0);
     private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
 

@@ -98,7 +98,8 @@ record VersionedBucket(VirtualCluster cluster) {
     }
 
     History history(String key) {
-        RegisterKey register = BucketRecord.UNRECORDED.registerOf(BUCKET, key);
+        RegisterKey register =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(BUCKET, key);
         return History.of(cluster.await(cluster.node(1).parts.registerReader().read(register))
                 .value());
     }

@@ -163,7 +163,8 @@ class VersionsTest {
                 new VersionId(new UUID(1, 1)),
                 new ChunkRef(ChunkId.of(ByteBuffer.wrap(SMALL)), (int) HistoryPaging.MOST_PAGED_BYTES),
                 List.of());
-        RegisterKey register = BucketRecord.UNRECORDED.registerOf(VirtualCluster.BUCKET, "a");
+        RegisterKey register =
+                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, "a");
         for (VirtualNode node : cluster.nodes) {
             cluster.pass(Duration.ofMillis(100));
             cluster.await(node.store().write(tables -> {
@@ -412,7 +413,7 @@ class VersionsTest {
         ListResult page = cluster.await(cluster.node(1)
                 .parts
                 .registerReader()
-                .list(BUCKET, BucketRecord.DEFAULT_SHARDS, new Fold("", ""), "", 1000, false, HOUR));
+                .list(BUCKET, BucketRecord.SPREAD_SHARDS, new Fold("", ""), "", 1000, false, HOUR));
 
         assertThat(page.entries()).hasSizeLessThan(140);
         assertThat(page.more()).isTrue();

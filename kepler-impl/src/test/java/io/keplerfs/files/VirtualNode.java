@@ -31,6 +31,7 @@ import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.FormerRegisters;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Release;
@@ -95,6 +96,7 @@ public final class VirtualNode {
     Views views;
     ClusterFounding founding;
     Rpc rpc;
+    Bandwidth bandwidth;
     TombstoneRemovalRpc tombstones;
     public EmbeddedCluster cluster;
     AntiEntropy antiEntropy;
@@ -142,9 +144,9 @@ public final class VirtualNode {
         new AcceptorServer(rpc, store, views, replaced, new HiddenValues(views), Optional.of(run)).start();
         tombstones = new TombstoneRemovalRpc(process, rpc, store, views, views, VirtualCluster.WEEK);
         tombstones.start();
-        RegisterTransfer sync = new RegisterTransfer(process, rpc, store, views);
-        Bandwidth bandwidth = new Bandwidth(process, 1 << 30);
+        bandwidth = new Bandwidth(process, 1 << 30);
         ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
+        RegisterTransfer sync = new RegisterTransfer(process, rpc, store, views, delivery::turnToFetch);
         RepairContext repair = new RepairContext(
                 process, rpc, store, views, delivery, queue, bandwidth, world.ages(), () -> cluster.uploadNeedCheck());
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
@@ -205,7 +207,9 @@ public final class VirtualNode {
             viewAdmin = new ViewAdmin(process, rpc, views, proposer, world.members(), POLICY);
             Handover handover = new Handover(repair, antiEntropy);
             Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
-            new OwnershipChange(views, sync, antiEntropy, handover, drain).start();
+            FormerRegisters former = new FormerRegisters(
+                    process, store, views, registers, world.ages().surplusCopy());
+            new OwnershipChange(views, sync, antiEntropy, handover, drain, former).start();
             proposer.start();
             queue.start();
             cluster.start();

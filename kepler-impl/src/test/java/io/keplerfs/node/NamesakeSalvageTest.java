@@ -102,6 +102,6 @@ class NamesakeSalvageTest {
     }
 
     private static RegisterKey inOldSpace(String key) {
-        return BucketRecord.UNRECORDED.registerOf("tenant", key);
+        return BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf("tenant", key);
     }
 }

@@ -21,6 +21,7 @@ import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.FormerRegisters;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Release;
@@ -35,6 +36,7 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.values.Priority;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -57,6 +59,9 @@ final class ViewNode implements SimHost {
         /** A drained member is removed before its owners have all its data. */
         DRAINS_UNSEEN
     }
+
+    /** The limit for the registers that a node gains. */
+    static final long BYTES_PER_SECOND = Bandwidth.LEAST;
 
     /** What all nodes of a run share. */
     interface World {
@@ -134,8 +139,13 @@ final class ViewNode implements SimHost {
                         rpc, store, own, ReplacedValueListener.IGNORED, (anyKey, anyValue) -> false, Optional.empty())
                 .start();
         rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> responder.fail("still starting"));
-        RegisterTransfer transfer =
-                new RegisterTransfer(life, world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc, store, own);
+        Bandwidth bandwidth = new Bandwidth(life, BYTES_PER_SECOND);
+        RegisterTransfer transfer = new RegisterTransfer(
+                life,
+                world.bug() == ViewBug.NOTHING_SYNCED ? new MeanRpc(rpc) : rpc,
+                store,
+                own,
+                (source, bytes) -> bandwidth.take(Priority.UNDER_REPLICATED, bytes));
         ClusterFounding first =
                 new ClusterFounding(life, store, own, ViewMember.of(info), ViewSimulation.REPLICATION, rules, () -> {});
         founding = first;
@@ -185,7 +195,8 @@ final class ViewNode implements SimHost {
         own.ownership().ifPresent(watch);
         own.onChange(watch);
         Handover handover = new Handover(node, antiEntropy);
-        new OwnershipChange(own, transfer, antiEntropy, handover, new Drain(node, antiEntropy, handover, asked))
+        FormerRegisters former = new FormerRegisters(life, store, own, made, times.surplusCopy());
+        new OwnershipChange(own, transfer, antiEntropy, handover, new Drain(node, antiEntropy, handover, asked), former)
                 .start();
     }
 

@@ -358,7 +358,7 @@ class ViewScenarioTest {
     }
 
     @Test
-    void aFormerOwnerSetsItsRegistersAsideLaterAndKeepsThoseItOwns() {
+    void aFormerOwnerFreesItsRegistersLaterAndKeepsThoseItOwns() {
         ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);
         RegisterKey moved = ViewScript.keyOwnedBy(Set.of(id(1), id(2), id(3)), 4);
         RegisterKey stays = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(3)), 4);

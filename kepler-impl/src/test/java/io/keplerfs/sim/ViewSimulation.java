@@ -134,7 +134,7 @@ final class ViewSimulation implements ViewNode.World {
     private double slowness(io.keplerfs.cluster.rpc.MessageKind kind, double pull, double news) {
         return random.nextDouble()
                 * switch (kind) {
-                    case SYNC_PULL -> pull;
+                    case SYNC_PULL, SYNC_VALUES -> pull;
                     case VIEW_OFFER -> news;
                     default -> 0;
                 };

@@ -86,7 +86,7 @@ class ViewSimulationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "OLD_MAJORITY_ONLY, 17, SMALL, linearizable",
+        "OLD_MAJORITY_ONLY, 24, SMALL, linearizable",
         "NOTHING_SYNCED, 10, SMALL, linearizable",
         "DRAINS_UNSEEN, 17, LARGE, of the drained"
     })

@@ -35,7 +35,7 @@ final class FilledDirectory {
     private static final int BYTES = Integer.getInteger("bytes", 100);
     private static final int CHUNKED = Integer.getInteger("chunked", 1000);
     private static final int ORIGINALS = 1000;
-    private static final int SHARDS = 16;
+    private static final int SHARDS = 512;
     private static final int IN_FLIGHT = 32;
 
     private FilledDirectory() {}

@@ -41,11 +41,13 @@ final class Checkpointer {
     private final CommitLog commitLog;
     private final long maxWalBytes;
     private final WatchedDisk disk;
+    private final FreePages freePages;
     private final CountDownLatch closing = new CountDownLatch(1);
     private @Nullable Thread thread;
 
     // Guarded by this.
     private long durable;
+    private long shrunkAt = -1;
 
     // Confined to the thread.
     private long endBefore;
@@ -54,7 +56,14 @@ final class Checkpointer {
     private int roundsSinceCopy;
     private long rounds;
 
-    Checkpointer(WriteAheadLog wal, WriteConnection writing, CommitLog commitLog, long maxWalBytes, WatchedDisk disk) {
+    Checkpointer(
+            WriteAheadLog wal,
+            WriteConnection writing,
+            CommitLog commitLog,
+            long maxWalBytes,
+            WatchedDisk disk,
+            FreePages freePages) {
+        this.freePages = freePages;
         this.disk = disk;
         this.wal = wal;
         this.writing = writing;
@@ -114,6 +123,7 @@ final class Checkpointer {
                 // Also before the commit: on a full disk that needs the room in SQLite's log.
                 copy();
                 checkpoint();
+                shrink(FreePages.REWRITE_WHILE_RUNNING);
             } else if (uncommittedRounds >= MAX_UNCOMMITTED_ROUNDS) {
                 writing.commit();
             }
@@ -121,9 +131,36 @@ final class Checkpointer {
         } catch (DiskFullException full) {
             cleaner.clean();
             throw full;
+        } finally {
+            cleaner.count();
         }
         while (closing.getCount() > 0 && cleaner.clean()) {
             restartLongWal();
+        }
+    }
+
+    /** See {@link FreePages#release}. Writes wait meanwhile. Reads nothing unless meta.db has changed. */
+    synchronized void shrink(long mostRewrittenBytes) throws IOException {
+        if (writing.committed() == shrunkAt) {
+            return;
+        }
+        long before = writing.committed();
+        if (!freePages.areMany(mostRewrittenBytes)) {
+            shrunkAt = before;
+            return;
+        }
+        writing.turn().lock();
+        try {
+            writing.commit();
+            shrunkAt = freePages.release() ? shrunkAt : writing.committed();
+        } finally {
+            writing.turn().unlock();
+        }
+        try {
+            // The file gets shorter with the checkpoint.
+            wal.copy();
+        } catch (SQLException failed) {
+            throw writing.explain(failed);
         }
     }
 

@@ -335,8 +335,13 @@ public final class DiskStore implements Store {
     }
 
     @Override
+    public void compact() {
+        metadata.cleaner().compact();
+    }
+
+    @Override
     public Usage usage() {
-        return chunks.usage();
+        return chunks.usage().withRegisterBytes(metadata.cleaner().valueBytes());
     }
 
     @Override

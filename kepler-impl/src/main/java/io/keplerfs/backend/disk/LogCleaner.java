@@ -76,6 +76,14 @@ final class LogCleaner {
 
     private long runs;
 
+    /** The segments up to this one are cleaned for a smaller gain than usual. */
+    private volatile long compactUpTo = -1;
+
+    private volatile long valueBytes;
+
+    /** The end of the log when {@link #valueBytes} was counted. */
+    private long countedAt = -1;
+
     private record Found(LogEntry entry, LogSpan span) {}
 
     LogCleaner(Path root, Disk disk, MetadataDatabase metadata, CommitLog commitLog) {
@@ -84,6 +92,26 @@ final class LogCleaner {
         this.metadata = metadata;
         this.commitLog = commitLog;
         this.spare = SpareFile.forCleaner(root, disk, commitLog.segmentBytes());
+    }
+
+    /** A node that hands over half of its shards has half of each segment left, which would usually stay as it is. Thread-safe. */
+    void compact() {
+        compactUpTo = LogSpan.segment(commitLog.end());
+    }
+
+    /** The bytes of the log that rows point to, as of the last {@link #count}. Thread-safe. */
+    long valueBytes() {
+        return valueBytes;
+    }
+
+    /** Reads nothing unless the log has grown. */
+    synchronized void count() throws IOException {
+        long end = commitLog.end();
+        if (end != countedAt) {
+            valueBytes =
+                    liveBytes().values().stream().mapToLong(Long::longValue).sum();
+            countedAt = end;
+        }
     }
 
     /** @return whether there may be more to do at once */
@@ -116,7 +144,8 @@ final class LogCleaner {
     private List<Long> choose() throws IOException {
         Store.Usage usage = new Store.Usage(0, 0, disk.freeBytes(root), disk.totalBytes(root));
         NavigableMap<Long, Long> sizes = new TreeMap<>(commitLog.sizes());
-        if (sizes.lastEntry().getValue() < commitLog.segmentBytes() / 8 || !usage.isNearlyFull()) {
+        if (sizes.lastEntry().getValue() < commitLog.segmentBytes() / 8
+                || (!usage.isNearlyFull() && sizes.lastKey() > compactUpTo)) {
             sizes.pollLastEntry();
         }
         Map<Long, Long> live = sizes.isEmpty() ? new HashMap<>() : liveBytes();
@@ -138,7 +167,7 @@ final class LogCleaner {
 
     /** The fuller the disk is, the more the cleaner copies for a byte that it gains. */
     private boolean isWorthIt(long segment, long size, long live, Store.Usage usage) {
-        if (usage.isNearlyFull()) {
+        if (usage.isNearlyFull() || segment <= compactUpTo) {
             return size - live >= size / (usage.isFull() ? 32 : 8);
         }
         // While a caller is deleting the files of a segment, the rest is likely to follow.

@@ -26,6 +26,7 @@ import io.keplerfs.spi.Store;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Deque;
@@ -116,7 +117,8 @@ public final class MetadataDatabase {
                 connectReaders(), () -> wal.sizeBytes() + commitLog.appendedBytes(), LOG_GROWTH_PER_READ * reserve);
         this.registerQueries = new RegisterQueries(cache, writing, readers, segments);
         this.writer = new GroupCommit(writing, options, failure, directory, damagedRows);
-        this.checkpointer = new Checkpointer(wal, writing, commitLog, 2 * reserve, disk);
+        this.checkpointer = new Checkpointer(
+                wal, writing, commitLog, 2 * reserve, disk, new FreePages(file, disk, readers, options.fsync()));
         this.cleaner = new LogCleaner(root, disk, this, commitLog);
     }
 
@@ -214,6 +216,12 @@ public final class MetadataDatabase {
         }
         new OldJournal(root).delete();
         findLostSegments();
+        cleaner.count();
+        try {
+            checkpointer.shrink(Long.MAX_VALUE);
+        } catch (DiskFullException full) {
+            log.info("meta.db in {} keeps its size for now: {}", root, full.getMessage());
+        }
         checkpointer.start(options, cleaner);
         opened.push(checkpointer::stop);
     }
@@ -248,6 +256,9 @@ public final class MetadataDatabase {
         SqlConnection sql = connectToChange(file);
         opened.push(sql);
 
+        if (Files.size(file) == 0) {
+            sql.pragma(FreePages.MODE);
+        }
         String mode = sql.text("PRAGMA journal_mode = WAL");
         if (!mode.equals("wal")) {
             throw new IOException(file + " cannot keep a write-ahead log (mode is '" + mode

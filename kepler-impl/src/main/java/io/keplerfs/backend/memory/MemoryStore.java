@@ -194,7 +194,7 @@ public final class MemoryStore implements Store {
 
     @Override
     public Usage usage() {
-        return tables.usage;
+        return tables.usage.withRegisterBytes(tables.registerBytes.get());
     }
 
     @Override

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Holds the tables as sorted maps, so that every run iterates in the same order. Confined to the executor of one {@link
@@ -34,6 +35,8 @@ final class MemoryTables {
     final NavigableMap<String, byte[]> settings = new TreeMap<>();
 
     /** Any thread may read this one. */
+    final AtomicLong registerBytes = new AtomicLong();
+
     volatile Store.Usage usage = new Store.Usage(0, 0, Long.MAX_VALUE);
 
     /**

@@ -26,11 +26,15 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Changes the tables in place. To roll back, it undoes its changes, the last one first. */
 class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
+    /** The usage leaves out values up to this size: tombstones, locks, buckets and the manifests of a few chunks. */
+    private static final int UNCOUNTED_BYTES = 512;
+
     private final Deque<Runnable> undo = new ArrayDeque<>();
 
     private final long nowMillis;
@@ -70,7 +74,19 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
             long highest = stamps.isEmpty() ? 0 : stamps.last().stamp();
             restamp(key, Math.max(highest + 1, StampedRegister.stampAt(nowMillis)));
         }
+        count(register(key), row);
         put(tables().registers, key, row);
+    }
+
+    private void count(RegisterRow before, RegisterRow after) {
+        long more = countedBytes(after) - countedBytes(before);
+        AtomicLong sum = tables().registerBytes;
+        sum.addAndGet(more);
+        undo.push(() -> sum.addAndGet(-more));
+    }
+
+    private static int countedBytes(RegisterRow row) {
+        return row.value().length > UNCOUNTED_BYTES ? row.value().length : 0;
     }
 
     @Override
@@ -86,6 +102,7 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
     @Override
     public void removeRegister(RegisterKey key) {
         restamp(key, 0);
+        count(register(key), RegisterRow.untouched(key));
         remove(tables().registers, key);
     }
 

@@ -7,8 +7,10 @@ import io.keplerfs.spi.RegisterRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.function.Predicate;
 
 /** Finds the registers of a {@link RegisterRange} in a sorted map. */
@@ -18,45 +20,47 @@ final class RegisterRangeScan {
 
     private RegisterRangeScan() {}
 
-    /** Merges the shards. The first rows of the whole range are among the first rows of each shard. */
+    /** Merges the shards, and looks at one row of each beyond those that it returns. */
     static List<RegisterRow> of(
             NavigableMap<RegisterKey, RegisterRow> registers, RegisterRange range, Predicate<RegisterRow> wanted) {
-        List<RegisterRow> found = new ArrayList<>();
-        range.shards().forEach(shard -> found.addAll(ofShard(registers, range, shard, wanted)));
-        found.sort(BY_KEY);
+        Queue<RegisterRow> heads = new PriorityQueue<>(BY_KEY);
+        boolean fromPrefix = !range.begin().equals(range.after());
+        RegisterKey used = registers.ceilingKey(new RegisterKey(range.bucket(), 0, ""));
+        while (used != null && used.bucket().equals(range.bucket())) {
+            if (range.shards().contains(used.shard())) {
+                RegisterKey start = new RegisterKey(range.bucket(), used.shard(), range.begin());
+                first(registers.tailMap(start, fromPrefix), range, used.shard(), wanted)
+                        .ifPresent(heads::add);
+            }
+            used = registers.ceilingKey(new RegisterKey(range.bucket(), used.shard() + 1, ""));
+        }
         List<RegisterRow> rows = new ArrayList<>();
-        for (RegisterRow row : found) {
-            if (rows.size() < range.limit() && !isFoldedInto(row, rows, range.fold())) {
+        while (rows.size() < range.limit() && !heads.isEmpty()) {
+            RegisterRow row = heads.remove();
+            if (!isFoldedInto(row, rows, range.fold())) {
                 rows.add(range.shown(row));
             }
+            int shard = row.key().shard();
+            RegisterKey passed = new RegisterKey(
+                    range.bucket(), shard, range.fold().beyond(row.key().key()));
+            first(registers.tailMap(passed, false), range, shard, wanted).ifPresent(heads::add);
         }
         return rows;
     }
 
-    private static List<RegisterRow> ofShard(
-            NavigableMap<RegisterKey, RegisterRow> registers,
+    private static Optional<RegisterRow> first(
+            NavigableMap<RegisterKey, RegisterRow> rest,
             RegisterRange range,
             int shard,
             Predicate<RegisterRow> wanted) {
-        String prefix = range.fold().prefix();
-        String after = range.after();
-        boolean fromPrefix = after == null || RegisterKey.compareKeys(after, prefix) < 0;
-        RegisterKey start = new RegisterKey(range.bucket(), shard, fromPrefix ? prefix : String.valueOf(after));
-        Map.Entry<RegisterKey, RegisterRow> at =
-                fromPrefix ? registers.ceilingEntry(start) : registers.higherEntry(start);
-        List<RegisterRow> rows = new ArrayList<>();
-        while (at != null && rows.size() < range.limit() && isIn(range, shard, at.getKey())) {
-            RegisterRow row = at.getValue();
-            String from = row.key().key();
-            if (wanted.test(row)) {
-                if (!isFoldedInto(row, rows, range.fold())) {
-                    rows.add(row);
-                }
-                from = range.fold().beyond(from);
+        for (RegisterRow row : rest.values()) {
+            if (!isIn(range, shard, row.key())) {
+                break;
+            } else if (wanted.test(row)) {
+                return Optional.of(row);
             }
-            at = registers.higherEntry(new RegisterKey(range.bucket(), shard, from));
         }
-        return rows;
+        return Optional.empty();
     }
 
     private static boolean isIn(RegisterRange range, int shard, RegisterKey key) {

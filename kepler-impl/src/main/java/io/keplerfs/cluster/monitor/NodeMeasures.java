@@ -85,7 +85,7 @@ public final class NodeMeasures {
             if (member.bytesUsed() >= 0) {
                 gauge(
                         "kepler_member_used_bytes",
-                        "bytes of chunks on each member that answered",
+                        "bytes of chunks and small files on each member that answered",
                         idOf(member),
                         member.bytesUsed());
             }

@@ -29,7 +29,7 @@ public final class TrafficMeter {
      * @param receivedPerSecond bytes from clients and other nodes
      * @param sentPerSecond bytes to them
      * @param slowestMicros time within which 99 % of the answers began, 0 if there was none
-     * @param bytesUsed size of the live chunks at the end of the period
+     * @param bytesUsed size of the live chunks and the registers at the end of the period
      * @param chunks number of these chunks
      */
     public record Sample(long receivedPerSecond, long sentPerSecond, long slowestMicros, long bytesUsed, long chunks) {}
@@ -61,7 +61,7 @@ public final class TrafficMeter {
                 Math.round(receivedBytes.getAndSet(0) * 1e9 / nanos),
                 Math.round(sentBytes.getAndSet(0) * 1e9 / nanos),
                 takeSlowestMicros(),
-                usage.chunkBytes(),
+                usage.usedBytes(),
                 usage.chunks()));
     }
 

@@ -4,7 +4,6 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
 import io.keplerfs.cluster.run.Run;
-import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.NodeId;
 import java.util.Comparator;
@@ -15,7 +14,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Asks every owner of a bucket which registers it has stamped since its position in a cursor. The scan succeeds if a majority of
@@ -57,9 +55,8 @@ final class ChangeScan {
     }
 
     CompletableFuture<ChangeBatch> start() {
-        List<OwnerSets> shards = IntStream.range(0, shardCount)
-                .mapToObj(shard -> acceptors.ownersOf(new RegisterKey(bucket, shard, "")))
-                .toList();
+        List<OwnerSets> shards = List.copyOf(
+                acceptors.ownerLookup().ownersOfShards(bucket, shardCount).keySet());
         for (OwnerSets shard : shards) {
             String unavailable = acceptors.whyUnavailable(shard, false);
             if (unavailable != null) {

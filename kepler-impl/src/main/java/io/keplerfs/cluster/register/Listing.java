@@ -94,8 +94,8 @@ final class Listing {
         stalled.clear();
         Map<NodeId, List<Integer>> plan = new LinkedHashMap<>();
         long stage = 0;
-        for (int shard = 0; shard < task.shardCount(); shard++) {
-            OwnerSets ownerSets = acceptors.ownersOf(new RegisterKey(task.bucket(), shard, ""));
+        for (Map.Entry<OwnerSets, List<Integer>> group : shardsByOwners()) {
+            OwnerSets ownerSets = group.getKey();
             stage = ownerSets.stage();
             String unavailable = acceptors.whyUnavailable(ownerSets, false);
             if (unavailable != null && ownerSets.equals(OwnerSets.UNKNOWN)) {
@@ -106,7 +106,7 @@ final class Listing {
                 fail(unavailable);
                 return;
             }
-            if (!chooseOwners(ownerSets, shard, plan)) {
+            if (!chooseOwners(ownerSets, group.getValue(), plan)) {
                 retryLater("no answer from "
                         + failed.stream().map(acceptors::nameOf).collect(Collectors.joining(", ")));
                 return;
@@ -122,10 +122,11 @@ final class Listing {
         }
         Map<NodeId, List<Integer>> plan = new LinkedHashMap<>();
         long stage = 0;
-        for (int shard = 0; shard < task.shardCount(); shard++) {
-            OwnerSets ownerSets = acceptors.ownersOf(new RegisterKey(task.bucket(), shard, ""));
+        for (Map.Entry<OwnerSets, List<Integer>> group : shardsByOwners()) {
+            OwnerSets ownerSets = group.getKey();
             stage = ownerSets.stage();
-            if (acceptors.whyUnavailable(ownerSets, false) != null || !chooseOwners(ownerSets, shard, plan)) {
+            if (acceptors.whyUnavailable(ownerSets, false) != null
+                    || !chooseOwners(ownerSets, group.getValue(), plan)) {
                 return;
             }
         }
@@ -135,7 +136,7 @@ final class Listing {
     /**
      * Adds nodes to the plan until it has a majority of every owner set. Nodes that are already in the plan come first, and slow ones last.
      */
-    private boolean chooseOwners(OwnerSets ownerSets, int shard, Map<NodeId, List<Integer>> plan) {
+    private boolean chooseOwners(OwnerSets ownerSets, List<Integer> shards, Map<NodeId, List<Integer>> plan) {
         List<NodeId> candidates = new ArrayList<>(ownerSets.owners());
         candidates.removeIf(owner -> failed.contains(owner) || stalled.contains(owner) || !acceptors.reachable(owner));
         candidates.sort((a, b) -> Boolean.compare(isAskedAnyway(b, plan), isAskedAnyway(a, plan)));
@@ -143,10 +144,17 @@ final class Listing {
         for (NodeId candidate : acceptors.latencies().fastestFirst(candidates)) {
             if (!ownerSets.isMajority(chosen) && isNeeded(ownerSets, candidate, chosen)) {
                 chosen.add(candidate);
-                plan.computeIfAbsent(candidate, node -> new ArrayList<>()).add(shard);
+                plan.computeIfAbsent(candidate, node -> new ArrayList<>()).addAll(shards);
             }
         }
         return ownerSets.isMajority(chosen);
+    }
+
+    private Set<Map.Entry<OwnerSets, List<Integer>>> shardsByOwners() {
+        return acceptors
+                .ownerLookup()
+                .ownersOfShards(task.bucket(), task.shardCount())
+                .entrySet();
     }
 
     private boolean isAskedAnyway(NodeId node, Map<NodeId, List<Integer>> plan) {

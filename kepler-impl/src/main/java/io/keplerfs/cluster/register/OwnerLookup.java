@@ -4,6 +4,10 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Looks up which nodes own a register. The {@code view} package implements it. All methods run on the loop and return
@@ -21,6 +25,16 @@ public interface OwnerLookup {
      * the key. Thread-safe.
      */
     OwnerSets ownersOf(RegisterKey key);
+
+    /** Groups the shards of a bucket by their owners, in the order of the first shard of each group. Thread-safe. */
+    default Map<OwnerSets, List<Integer>> ownersOfShards(String bucket, int shardCount) {
+        Map<OwnerSets, List<Integer>> groups = new LinkedHashMap<>();
+        for (int shard = 0; shard < shardCount; shard++) {
+            groups.computeIfAbsent(ownersOf(new RegisterKey(bucket, shard, "")), first -> new ArrayList<>())
+                    .add(shard);
+        }
+        return groups;
+    }
 
     /** The epoch in which the present membership of a node began, 0 if that is unknown. */
     default long joinedEpoch(NodeId member) {

@@ -241,6 +241,34 @@ public final class Registers {
         });
     }
 
+    /**
+     * Asks one owner for the ballots that it has accepted. It reads and checks each value for that.
+     *
+     * @param keys registers of one bucket, at least one
+     * @return a ballot for each key, in their order. Fails if the owner does not answer in this stage
+     */
+    public CompletableFuture<List<Ballot>> acceptedAt(
+            NodeId owner, long stage, List<RegisterKey> keys, Duration timeout) {
+        List<Integer> shards = keys.stream().map(RegisterKey::shard).toList();
+        List<String> names = keys.stream().map(RegisterKey::key).toList();
+        var request = new RegisterRequest.ListKeys(
+                stage, keys.get(0).bucket(), shards, new Fold("", ""), "", keys.size(), false, names, false);
+        return acceptors
+                .call(owner, request.encode(), acceptors.deadline(timeout))
+                .thenApply(answer -> {
+                    if (answer instanceof RegisterAnswer.Rows found
+                            && found.rows().size() == keys.size()) {
+                        return found.rows().stream().map(row -> row.accepted()).toList();
+                    }
+                    throw new IllegalStateException(acceptors.nameOf(owner) + " tells no ballots in stage " + stage);
+                });
+    }
+
+    /** Whether a call to this node can succeed now. */
+    public boolean canReach(NodeId node) {
+        return acceptors.reachable(node);
+    }
+
     private static OfferResult offered(RegisterAnswer answer, Ballot ballot) {
         if (answer instanceof Refused refused) {
             return refused.accepted().compareTo(ballot) >= 0 ? OfferResult.TAKEN : OfferResult.REFUSED;

@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.repair;
 
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
+import io.keplerfs.cluster.view.FormerRegisters;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Views;
@@ -12,7 +13,12 @@ import io.keplerfs.cluster.view.Views;
  * twice or miss it, so each step works from the present ownership alone.
  */
 public record OwnershipChange(
-        Views views, RegisterTransfer registers, AntiEntropy antiEntropy, Handover handover, Drain drain) {
+        Views views,
+        RegisterTransfer registers,
+        AntiEntropy antiEntropy,
+        Handover handover,
+        Drain drain,
+        FormerRegisters formerRegisters) {
 
     /** Continues a change that began before a restart, and follows all later ones. Call once, on the loop. */
     public void start() {
@@ -35,5 +41,8 @@ public record OwnershipChange(
 
         // 4. Any other former owner keeps its copies for an hour. It frees them when the owners have hashed theirs.
         handover.postpone();
+
+        // 5. It frees its registers after half an hour, when the owners show the same ballots or later ones.
+        formerRegisters.follow(now);
     }
 }

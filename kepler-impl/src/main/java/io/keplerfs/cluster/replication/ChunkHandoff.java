@@ -42,6 +42,9 @@ public final class ChunkHandoff {
     public static final String CHUNK = "chunk";
     public static final String MOVE = "move";
 
+    /** Registers up to this size are repaired without regard to the bandwidth limit: tombstones, leases and short manifests. */
+    public static final int UNLIMITED_VALUE_BYTES = 512;
+
     private static final String UNPIN = "unpin";
 
     /** Longest time for the fetch or the put of a chunk. A chunk of the default size then moves at 35 kB per second. */
@@ -120,6 +123,18 @@ public final class ChunkHandoff {
     /** The rate at which this node has fetched copies for itself from each node. */
     public Map<NodeId, Long> bytesPerSecondFrom() {
         return fetched.bytesPerSecond(loop.nanoTime());
+    }
+
+    /** Completes when so many bytes of registers may come from that node. Small files share the limit with chunks. Call it on the loop. */
+    public CompletableFuture<Void> turnToFetch(NodeId source, long bytes) {
+        return bandwidth
+                .take(Priority.UNDER_REPLICATED, bytes)
+                .thenRun(() -> fetched.add(source, bytes, loop.nanoTime()));
+    }
+
+    /** As {@link #turnToFetch}, for registers that go to that node. */
+    public CompletableFuture<Void> turnToSend(NodeId target, long bytes) {
+        return bandwidth.take(Priority.UNDER_REPLICATED, bytes).thenRun(() -> sent.add(target, bytes, loop.nanoTime()));
     }
 
     /** The chunk of a task from {@link #hints}. */

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <pre>
  * request  u8 kind
- * answer   long chunks | long bytes of chunks | bool whether the disk is full
+ * answer   long chunks | long bytes of chunks and registers | bool whether the disk is full
  * </pre>
  *
  * @param rpc calls to other nodes and to this one
@@ -32,7 +32,7 @@ public record DiskUsageRpc(Rpc rpc) {
      * The answer of one node.
      *
      * @param chunks number of live chunks, -1 if the node does not answer
-     * @param bytes size of the live chunks, -1 if the node does not answer
+     * @param bytes size of the live chunks and the registers, -1 if the node does not answer
      * @param full whether the node refuses new files
      */
     public record Usage(long chunks, long bytes, boolean full) {
@@ -43,7 +43,7 @@ public record DiskUsageRpc(Rpc rpc) {
     public void serve(Store store) {
         rpc.serve(MessageKind.STATUS, (from, head, body, responder) -> {
             Store.Usage usage = store.usage();
-            WireWriter out = new WireWriter().int64(usage.chunks()).int64(usage.chunkBytes());
+            WireWriter out = new WireWriter().int64(usage.chunks()).int64(usage.usedBytes());
             responder.respond(out.bool(usage.isFull()).toMessage());
         });
     }

@@ -145,7 +145,7 @@ public final class ReplicationQueue {
     }
 
     /** As {@link #handle}, for tasks that may wait long for more urgent ones. The handler limits each of its steps. */
-    void handleWithoutTimeout(String kind, Handler handler) {
+    public void handleWithoutTimeout(String kind, Handler handler) {
         handlers.put(kind, handler);
     }
 

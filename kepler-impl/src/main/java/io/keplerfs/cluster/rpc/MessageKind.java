@@ -22,6 +22,10 @@ public enum MessageKind {
     RUNS(60),
     /** View: page of registers for a new owner. */
     SYNC_PULL(12),
+    /** View: these registers with their values, for a new owner. */
+    SYNC_VALUES(80),
+    /** View: the next view waits for this move, so copy beyond the bandwidth limit. */
+    SYNC_HURRY(81),
     /** Registers and chunks: compare what two owners hold, return what one lacks. */
     COMPARE(15),
     /** View: how much a draining node still has to hand over. */

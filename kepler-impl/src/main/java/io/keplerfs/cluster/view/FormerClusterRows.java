@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * setting "former rows"        long first page | long end, exclusive
- * setting "former rows/n"      uuid cluster | list of rows, as {@link RegisterTransfer} sends them. Empty when it is done
+ * setting "former rows/n"      uuid cluster | list of rows, as {@link MovedRow} sends them. Empty when it is done
  * </pre>
  */
 public final class FormerClusterRows {
@@ -67,7 +67,7 @@ public final class FormerClusterRows {
                 ? Optional.empty()
                 : tables.setting(PAGES + "/" + range.first())
                         .map(WireReader::new)
-                        .map(in -> new Page(in.uuid(), in.list(RegisterTransfer::readRow)));
+                        .map(in -> new Page(in.uuid(), in.list(MovedRow::readRow)));
     }
 
     /** Ends the work on the first page, because every file of it is in the new cluster or waits for its delivery. */
@@ -101,7 +101,7 @@ public final class FormerClusterRows {
         }
         if (!moved.isEmpty()) {
             Range range = Range.of(tables);
-            WireWriter page = new WireWriter().uuid(end.current().clusterId()).list(moved, RegisterTransfer::writeRow);
+            WireWriter page = new WireWriter().uuid(end.current().clusterId()).list(moved, MovedRow::writeRow);
             tables.putSetting(PAGES + "/" + range.end(), page.toBytes());
             new Range(range.first(), range.end() + 1).store(tables);
         }

@@ -203,7 +203,7 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return allOwnersMerge() || before.size() != after.size() || !before.containsAll(after);
     }
 
-    private boolean allOwnersMerge() {
+    boolean allOwnersMerge() {
         return next.isPresent() && (hasEnded() || current.isBridge());
     }
 

@@ -1,19 +1,19 @@
 package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
-import io.keplerfs.cluster.register.Acceptor;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,11 +42,15 @@ import org.slf4j.LoggerFactory;
  * <p>This node takes an accepted value even if it has promised a newer ballot. Otherwise acknowledged writes would be
  * lost. See docs/internals/protocol.md#moving-registers.
  *
+ * <p>From level 3 on, pages come without values. {@link RowImport} fetches each value once, at the {@link TransferPace}.
+ *
  * <pre>
- * pull:    u8 kind | long stage | bool has cursor | [ register cursor ]
- * answer:  bool in another stage | if not: list of rows | bool more | [ register cursor ] | list of long stamp
- * row:     register | ballot promised | ballot accepted | bytes value | bytes memory
+ * SYNC_PULL    u8 kind | long stage | bool has cursor | [ register cursor ] | [ bool true: leave the values out ]
+ * SYNC_VALUES  u8 kind | long stage | list of register
+ * SYNC_HURRY   u8 kind | long stage                        the answer is empty
  * </pre>
+ *
+ * <p>The first two are answered with a {@link MovedRow.Page}.
  */
 public final class RegisterTransfer {
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(10);
@@ -53,8 +58,6 @@ public final class RegisterTransfer {
 
     /** After this time without a page, a node no longer counts on the others. They may be stuck or lost for good. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    /** By then anti-entropy has brought the registers to all new owners, and no rebuild misses the copy of a former one. */
-    private static final Duration KEEP_FORMER_ROWS = Duration.ofMinutes(30);
 
     private static final Logger log = LoggerFactory.getLogger(RegisterTransfer.class);
 
@@ -62,8 +65,11 @@ public final class RegisterTransfer {
     private final Rpc rpc;
     private final Store store;
     private final Views views;
+    private final Limit limit;
 
     private long stage;
+    private TransferPace pace;
+    private RowImport rows;
     /** One partition of each range that changes in this stage and that this node will own. */
     private int[] partitions = {};
 
@@ -74,16 +80,24 @@ public final class RegisterTransfer {
     /** When the last page came or went. */
     private volatile long lastPageNanos;
 
-    /** @param stamps of the rows, so that a change feed does not take them for new ones. Earlier releases send none */
-    private record Pulled(ShardPage page, List<Long> stamps) {}
+    /** The bandwidth limit of this node for copies in the background. */
+    @FunctionalInterface
+    public interface Limit {
+        /** Completes when so many bytes may be copied from that node. Is called on the loop. */
+        CompletableFuture<Void> take(NodeId source, long bytes);
+    }
 
-    public RegisterTransfer(Loop loop, Rpc rpc, Store store, Views views) {
-
+    public RegisterTransfer(Loop loop, Rpc rpc, Store store, Views views, Limit limit) {
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
         this.views = views;
+        this.limit = limit;
+        this.pace = new TransferPace(loop, store, limit, false);
+        this.rows = new RowImport(loop, rpc, store, views, pace, stage);
         rpc.answer(MessageKind.SYNC_PULL, (from, head, body) -> answerPull(from, head));
+        rpc.answer(MessageKind.SYNC_VALUES, (from, head, body) -> answerValues(from, head));
+        rpc.answer(MessageKind.SYNC_HURRY, (from, head, body) -> hurry(head.int64()));
         views.onEnd(this::onOwnership);
     }
 
@@ -100,6 +114,11 @@ public final class RegisterTransfer {
         merged.clear();
         pulling.clear();
         cursors.clear();
+        pace.end();
+        // Calls wait for the end of a cluster, and a forced view takes no write while one survivor is silent.
+        boolean isLimited = omitsValues(ownership) && !ownership.allOwnersMerge();
+        pace = new TransferPace(loop, store, limit, isLimited);
+        rows = new RowImport(loop, rpc, store, views, pace, stage);
         if (ownership.next().isPresent()) {
             partitions = ownership
                     .changedRanges()
@@ -108,27 +127,24 @@ public final class RegisterTransfer {
             merged.add(rpc.self());
             lastPageNanos = loop.nanoTime();
             keepPulling(stage);
-        } else if (ownership.current().owners().contains(rpc.self())) {
-            loop.schedule(KEEP_FORMER_ROWS, () -> setAsideFormerRows(ownership, null));
         }
+    }
+
+    static boolean omitsValues(Ownership ownership) {
+        return ownership.current().level().has(FormatLevel.THREE);
+    }
+
+    private CompletableFuture<Message> hurry(long awaited) {
+        loop.execute(() -> {
+            if (awaited == stage) {
+                pace.hurry();
+            }
+        });
+        return CompletableFuture.completedFuture(new WireWriter().toMessage());
     }
 
     private static boolean movesTo(NodeId node, Ownership ownership, int partition) {
         return ownership.readers().ring().owners(partition).contains(node) && ownership.changes(partition);
-    }
-
-    /** Does ahead of time what would hold up the stage that brings a partition back. That stage does whatever is left. */
-    private void setAsideFormerRows(Ownership settled, @Nullable RegisterKey cursor) {
-        CompletableFuture<Optional<RegisterKey>> page = store.write(tables -> views.isIn(settled.stage(), tables)
-                ? StoredOwnership.setAside(tables, settled, partition -> !settled.owns(rpc.self(), partition), cursor)
-                : Optional.empty());
-        loop.when(page, (next, failure) -> {
-            if (next == null) {
-                log.debug("registers of an earlier ownership stay: {}", String.valueOf(failure));
-            } else {
-                next.ifPresent(key -> setAsideFormerRows(settled, key));
-            }
-        });
     }
 
     private boolean isMine(Ownership ownership) {
@@ -173,7 +189,7 @@ public final class RegisterTransfer {
         }
         for (NodeId old : sources) {
             if (!merged.contains(old) && pulling.add(old)) {
-                pull(old, stage);
+                pull(old, stage, omitsValues(ownership));
             }
         }
     }
@@ -189,77 +205,80 @@ public final class RegisterTransfer {
                 && !ownership.isSynced();
     }
 
-    private void pull(NodeId old, long forStage) {
+    private void pull(NodeId old, long forStage, boolean withoutValues) {
         WireWriter request = MessageKind.SYNC_PULL.request().int64(forStage);
         request.optional(Optional.ofNullable(cursors.get(old)), WireWriter::register);
-        loop.when(rpc.ask(old, request, PULL_TIMEOUT, RegisterTransfer::readPage), (page, failure) -> {
+        if (withoutValues) {
+            request.bool(true);
+        }
+        loop.when(rpc.ask(old, request, PULL_TIMEOUT, MovedRow.Page::read), (page, failure) -> {
             if (forStage != stage) {
                 return;
             }
             if (page != null && page.isPresent()) {
-                take(old, forStage, page.get());
+                take(old, forStage, withoutValues, page.get());
                 return;
             }
-            pulling.remove(old);
+            giveUp(old, failure);
             if (page != null) {
                 views.gossip().exchange(old);
-            } else if (failure instanceof MalformedMessageException) {
-                log.warn("node {} sent registers that cannot be read: {}", old, failure.getMessage());
             }
         });
     }
 
-    private void take(NodeId old, long forStage, Pulled pulled) {
-        ShardPage page = pulled.page();
-        lastPageNanos = loop.nanoTime();
-        // A late page must not bring back a file that was deleted and forgotten since.
-        loop.when(
-                store.write(tables -> views.isIn(forStage, tables) && merge(tables, page.rows(), pulled.stamps())),
-                (done, failure) -> {
-                    if (forStage != stage) {
-                        return;
-                    }
-                    if (!Boolean.TRUE.equals(done)) {
-                        pulling.remove(old);
-                    } else if (page.next().isPresent()) {
-                        cursors.put(old, page.next().get());
-                        pull(old, forStage);
-                    } else {
-                        merged.add(old);
-                        advance();
-                    }
-                });
+    /** The next attempt begins with the same page. */
+    private void giveUp(NodeId old, @Nullable Throwable failure) {
+        pulling.remove(old);
+        if (failure instanceof MalformedMessageException) {
+            log.warn("node {} sent registers that cannot be read: {}", old, failure.getMessage());
+        }
     }
 
-    @SuppressWarnings("ReferenceEquality") // the row itself comes back when there is nothing to learn
-    private static boolean merge(Store.Transaction tables, List<RegisterRow> rows, List<Long> stamps) {
-        for (int i = 0; i < rows.size(); i++) {
-            RegisterRow mine = tables.register(rows.get(i).key());
-            RegisterRow merged = Acceptor.merge(mine, rows.get(i));
-            if (merged != mine) {
-                long stamp = tables.stampOf(mine.key());
-                tables.putRegister(merged);
-                if (i < stamps.size()) {
-                    tables.restamp(mine.key(), Math.max(stamp, stamps.get(i)));
-                }
+    private void take(NodeId old, long forStage, boolean withoutValues, MovedRow.Page page) {
+        lastPageNanos = loop.nanoTime();
+        // The last page is free, so a move without data never waits for the copies of chunks.
+        CompletableFuture<Void> taken = rows.take(old, page.rows())
+                .thenCompose(done -> forStage == stage && page.next().isPresent()
+                        ? pace.turn(old, page.sizeBytes())
+                        : CompletableFuture.completedFuture(null));
+        loop.when(taken, (done, failure) -> {
+            if (forStage != stage) {
+                return;
             }
-        }
-        return true;
+            if (failure != null) {
+                giveUp(old, failure);
+            } else if (page.next().isPresent()) {
+                cursors.put(old, page.next().get());
+                pull(old, forStage, withoutValues);
+            } else {
+                merged.add(old);
+                advance();
+            }
+        });
     }
 
     private CompletableFuture<Message> answerPull(NodeId from, WireReader head) {
         long asked = head.int64();
         RegisterKey cursor = head.optional(WireReader::register).orElse(null);
+        boolean withoutValues = head.remaining() > 0 && head.bool();
         // A pull often comes while this node still stores the stage. A refusal would cost both nodes more messages.
         return views.await(known -> known.stage() >= asked, RETRY)
-                .thenCompose(entered -> answerPull(from, asked, cursor))
-                .thenApply(WireWriter::toMessage);
+                .thenCompose(entered -> answer(
+                        from, asked, (tables, ownership) -> page(tables, ownership, from, cursor, withoutValues)));
     }
 
-    private CompletableFuture<WireWriter> answerPull(NodeId from, long asked, @Nullable RegisterKey cursor) {
+    private CompletableFuture<Message> answerValues(NodeId from, WireReader head) {
+        long asked = head.int64();
+        List<RegisterKey> keys = head.list(WireReader::register);
+        head.end();
+        return answer(from, asked, (tables, ownership) -> values(tables, keys));
+    }
+
+    private CompletableFuture<Message> answer(
+            NodeId from, long asked, BiFunction<Store.Snapshot, Ownership, MovedRow.Page> query) {
         Ownership ownership = views.known().orElse(null);
         if (ownership == null || ownership.stage() != asked) {
-            return CompletableFuture.completedFuture(new WireWriter().bool(true));
+            return CompletableFuture.completedFuture(MovedRow.Page.otherStage().toMessage());
         }
         // The pull of an owner that stays is no progress of the new ones. It may have lost its patience with them.
         if (ownership.hasEnded() || gainsPartitions(from, ownership)) {
@@ -267,7 +286,10 @@ public final class RegisterTransfer {
         }
         // This node has durably entered the stage. So every accept of the view before is in the snapshot or was
         // refused.
-        return store.read(tables -> page(tables, ownership, from, cursor));
+        return store.read(tables -> views.isIn(ownership.stage(), tables)
+                        ? query.apply(tables, ownership).write()
+                        : MovedRow.Page.otherStage())
+                .thenApply(WireWriter::toMessage);
     }
 
     private static boolean gainsPartitions(NodeId node, Ownership ownership) {
@@ -278,35 +300,33 @@ public final class RegisterTransfer {
                         && !before.owners(partition).contains(node));
     }
 
-    private WireWriter page(Store.Snapshot tables, Ownership ownership, NodeId newOwner, @Nullable RegisterKey cursor) {
-        if (!views.isIn(ownership.stage(), tables)) {
-            return new WireWriter().bool(true);
-        }
+    private MovedRow.Page page(
+            Store.Snapshot tables,
+            Ownership ownership,
+            NodeId newOwner,
+            @Nullable RegisterKey cursor,
+            boolean withoutValues) {
         Ring before = ownership.current().ring();
         ShardPage page = ShardPage.read(
                 tables,
                 cursor,
                 before,
                 partition -> before.owners(partition).contains(rpc.self()) && movesTo(newOwner, ownership, partition));
-        WireWriter out = new WireWriter().bool(false).list(page.rows(), RegisterTransfer::writeRow);
-        return out.optional(page.next(), WireWriter::register)
-                .list(page.rows(), (to, row) -> to.int64(tables.stampOf(row.key())));
+        List<MovedRow> found = page.rows().stream()
+                .map(row -> MovedRow.whole(tables, row))
+                .map(row -> withoutValues ? row.withoutValue() : row)
+                .toList();
+        return new MovedRow.Page(found, page.next());
     }
 
-    private static Optional<Pulled> readPage(WireReader in) {
-        if (in.bool()) {
-            return Optional.empty();
+    /** The first of these registers, as many as fit into one answer. */
+    private static MovedRow.Page values(Store.Snapshot tables, List<RegisterKey> keys) {
+        List<MovedRow> found = new ArrayList<>();
+        long bytes = 0;
+        for (int i = 0; i < keys.size() && bytes < RowImport.FETCH_BYTES; i++) {
+            found.add(MovedRow.whole(tables, tables.register(keys.get(i))));
+            bytes += found.get(i).sizeBytes();
         }
-        ShardPage page = new ShardPage(in.list(RegisterTransfer::readRow), in.optional(WireReader::register));
-        return Optional.of(new Pulled(page, in.remaining() > 0 ? in.list(WireReader::int64) : List.of()));
-    }
-
-    static void writeRow(WireWriter out, RegisterRow row) {
-        out.register(row.key()).ballot(row.promised()).ballot(row.accepted());
-        out.bytes(row.value()).bytes(row.memory());
-    }
-
-    static RegisterRow readRow(WireReader in) {
-        return new RegisterRow(in.register(), in.ballot(), in.ballot(), in.bytes(), in.bytes());
+        return new MovedRow.Page(found, Optional.empty());
     }
 }

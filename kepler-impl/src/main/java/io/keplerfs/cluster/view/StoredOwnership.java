@@ -3,6 +3,7 @@ package io.keplerfs.cluster.view;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.util.Optional;
@@ -22,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From
  *       the first page on it answers in no earlier stage, not even after a restart.
- *   <li>Any other node sets aside the registers of the partitions that it gains. Its present stage needs none of them.
+ *   <li>Any other node removes the registers of the partitions that it gains. Its present stage needs none of them, and their
+ *       owners have them since the view settled that moved them. It sets them aside if such an owner may be lost.
  * </ul>
  */
 final class StoredOwnership {
@@ -87,8 +89,12 @@ final class StoredOwnership {
             Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
         if (before == null || before.stage() != after.stage()) {
             Optional<ViewMember> me = after.member(self);
+            boolean mayBeLastCopy = before == null
+                    || me.filter(member -> member.joinedEpoch() == memberSince(tables))
+                            .isEmpty()
+                    || mayHaveLostMember(before, after);
             Optional<RegisterKey> next = me.flatMap(member -> outdated(tables, member, before, after))
-                    .flatMap(partitions -> setAside(tables, after, partitions, cursor));
+                    .flatMap(partitions -> clear(tables, after, partitions, mayBeLastCopy, cursor));
             if (next.isPresent()) {
                 return next;
             }
@@ -119,14 +125,33 @@ final class StoredOwnership {
                 .filter(gained -> after.partitions().anyMatch(gained));
     }
 
-    /** Sets aside one page of the registers in these partitions. Returns the next cursor, empty after the last page. */
-    static Optional<RegisterKey> setAside(
-            Store.Transaction tables, Ownership ownership, IntPredicate partitions, @Nullable RegisterKey cursor) {
+    /** Whether the view is forced, a member has left without a drain, or this node has missed a view that would tell. */
+    private static boolean mayHaveLostMember(Ownership before, Ownership after) {
+        View now = after.newest();
+        return now.epoch() > before.newest().epoch() + 1
+                || before.allMembers().stream()
+                        .anyMatch(member -> !now.has(member) && !now.departed().contains(member));
+    }
+
+    /** Whether this node has ever set all its registers aside, because its membership was interrupted. */
+    static boolean hasLostMembership(Store.Snapshot tables) {
+        return setting(tables, LOWEST_STAGE).map(WireReader::int64).orElse(0L) > 0;
+    }
+
+    /** Takes away one page of the registers in these partitions. Returns the next cursor, empty after the last page. */
+    private static Optional<RegisterKey> clear(
+            Store.Transaction tables,
+            Ownership ownership,
+            IntPredicate partitions,
+            boolean setsAside,
+            @Nullable RegisterKey cursor) {
         ShardPage page = ShardPage.read(tables, cursor, ownership.newest().ring(), partitions);
-        if (cursor == null && !page.rows().isEmpty()) {
+        if (setsAside && cursor == null && !page.rows().isEmpty()) {
             log.info("stage {}: setting aside the registers of an earlier ownership", ownership.stage());
         }
-        page.rows().forEach(row -> tables.setAsideRegister(row.key()));
+        page.rows().stream()
+                .map(RegisterRow::key)
+                .forEach(setsAside ? tables::setAsideRegister : tables::removeRegister);
         return page.next();
     }
 

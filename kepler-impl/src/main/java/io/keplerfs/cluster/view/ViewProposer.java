@@ -7,6 +7,7 @@ import io.keplerfs.cluster.monitor.Eviction;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
@@ -60,6 +61,7 @@ public final class ViewProposer {
     private static final Logger log = LoggerFactory.getLogger(ViewProposer.class);
 
     private final Loop loop;
+    private final Rpc rpc;
     private final NodeId self;
     private final Views views;
     private final Registers registers;
@@ -87,6 +89,7 @@ public final class ViewProposer {
             ViewPolicy policy) {
 
         this.loop = loop;
+        this.rpc = rpc;
         this.self = rpc.self();
         this.views = views;
         this.registers = registers;
@@ -141,6 +144,9 @@ public final class ViewProposer {
                 : members;
         rules.noteDeaths(ownership.newest(), admitted, self, loop.nanoTime());
         Optional<View> edited = nextEditedView(ownership.newest());
+        if (ownership.next().isPresent() && RegisterTransfer.omitsValues(ownership)) {
+            hurryMove(ownership, admitted, edited.isPresent());
+        }
         if (ownership.next().isPresent() || deciding) {
             return;
         }
@@ -151,6 +157,24 @@ public final class ViewProposer {
             propose(current, current.successor(current.members()));
         } else if (current.has(self)) {
             proposeWhenDue(current, admitted, batching);
+        }
+    }
+
+    /**
+     * Lifts the bandwidth limit of the running move if more than a join waits for it. Each member sees for itself that a dead one is
+     * due, but only this node knows of its operator's request.
+     */
+    private void hurryMove(Ownership moving, Map<NodeId, MemberInfo> members, boolean isRequested) {
+        List<NodeId> staying = rules.after(moving.newest(), members, loop.nanoTime()).stream()
+                .map(ViewMember::id)
+                .toList();
+        boolean evicts = !staying.containsAll(moving.newest().ids());
+        for (NodeId owner : moving.newest().owners()) {
+            if ((isRequested || (evicts && owner.equals(self)))
+                    && !moving.synced().contains(owner)) {
+                // A lost message is repeated with the next tick.
+                rpc.ask(owner, MessageKind.SYNC_HURRY.request().int64(moving.stage()), TICK, in -> true);
+            }
         }
     }
 

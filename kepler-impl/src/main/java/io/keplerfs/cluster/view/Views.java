@@ -15,6 +15,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -46,6 +47,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private final FormerClusters formerClusters;
     private final Releases releases;
     private final LevelPromise promise;
+    private final ShardGroups shardGroups = new ShardGroups();
     private final List<Consumer<Ownership>> listeners = new ArrayList<>();
     private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
 
@@ -245,6 +247,14 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         boolean decidable = key.key().equals(Long.toString(view.epoch() + 1));
         return new OwnerSets(
                 view.clusterId(), now.stage(), decidable ? List.of(view.ring().voters(Ring.MAX_VOTERS)) : List.of());
+    }
+
+    @Override
+    public Map<OwnerSets, List<Integer>> ownersOfShards(String bucket, int shardCount) {
+        Ownership now = applied;
+        return now == null || now.hasEnded()
+                ? OwnerLookup.super.ownersOfShards(bucket, shardCount)
+                : shardGroups.of(now, bucket, shardCount);
     }
 
     @Override

@@ -130,10 +130,11 @@ public final class DeletedBucketSweep {
                 .toList();
         List<RegisterKey> old =
                 rows.stream().filter(this::isOld).map(RegisterRow::key).toList();
-        return node.disk()
-                .read(tables ->
-                        own.stream().filter(row -> isLate(tables, row.key())).toList())
-                .thenCompose(late -> Futures.all(late, this::delete))
+        return Futures.all(
+                        own,
+                        row -> isLate(row.key())
+                                .thenCompose(
+                                        late -> late ? delete(row).thenApply(done -> true) : completedFuture(false)))
                 .thenCompose(deleted ->
                         old.isEmpty() ? completedFuture(null) : node.disk().write(tables -> remove(tables, old)));
     }
@@ -142,9 +143,16 @@ public final class DeletedBucketSweep {
      * The record alone must not cost a file. A forced view may have lost the record of a bucket with files, and the next bucket with
      * its name then looks like a successor. Only a delete, which has found the bucket empty, leaves notices.
      */
-    private static boolean isLate(Store.Snapshot tables, RegisterKey key) {
-        return key.bucket().startsWith("$")
-                || tables.register(BucketRecord.deleteNoticeBeside(key)).value().length > 0;
+    private CompletableFuture<Boolean> isLate(RegisterKey key) {
+        if (key.bucket().startsWith("$")) {
+            return completedFuture(true);
+        }
+        RegisterKey notice = BucketRecord.deleteNoticeFor(key);
+        return notice.shard() == key.shard()
+                ? node.disk().read(tables -> tables.register(notice).value().length > 0)
+                : node.registerReader()
+                        .read(notice)
+                        .thenApply(found -> !found.value().isNone());
     }
 
     private CompletableFuture<?> delete(RegisterRow row) {

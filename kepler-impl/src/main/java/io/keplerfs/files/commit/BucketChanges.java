@@ -37,6 +37,7 @@ import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.BucketCount;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.Fold;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -72,6 +73,9 @@ public final class BucketChanges {
 
     /** The clock of a silent member may be a little ahead. Its last ballot under the old record must be in the past for all others. */
     private static final Duration LONGEST_TRUST = BucketCatalog.CACHE_TIME.plusSeconds(5);
+
+    /** One file in 32 has the same shard in both layouts, so this many cannot all have by chance. */
+    private static final int SAMPLED_FILES = 32;
 
     private static final String TOO_MANY =
             "the cluster has " + BucketCount.MAX_BUCKETS + " buckets, which is the limit. Delete some first";
@@ -155,13 +159,40 @@ public final class BucketChanges {
     /** As {@link #create}, for a name and settings that are known to be valid. */
     public CompletableFuture<BucketInfo> createUnlessPresent(
             String name, BucketSettings settings, VersionId write, Patience patience) {
-        BucketRecord record = new BucketRecord(node.loop().wallMillis(), BucketRecord.DEFAULT_SHARDS, settings);
+        long createdMillis = node.loop().wallMillis();
+        return shardsOfNew(name)
+                .thenCompose(shards ->
+                        createUnlessPresent(name, new BucketRecord(createdMillis, shards, settings), write, patience));
+    }
+
+    /** A forced view may have lost the record of a bucket with 16 shards. The next bucket with its name must find its files. */
+    private CompletableFuture<Integer> shardsOfNew(String name) {
+        // A node that has just started knows the level only with its first view.
+        return node.views().awaitOwnership(TIMEOUT).thenCompose(now -> {
+            BucketRecord usual = BucketRecord.UNRECORDED.withShards(
+                    BucketRecord.shardsAt(now.newest().level()));
+            if (now.newest().lineage() == 0 || usual.shards() == BucketRecord.DEFAULT_SHARDS) {
+                return completedFuture(usual.shards());
+            }
+            return node.registerReader()
+                    .list(name, BucketRecord.DEFAULT_SHARDS, new Fold("", ""), "", SAMPLED_FILES, false, TIMEOUT)
+                    .thenApply(left -> left.entries().stream()
+                                    .allMatch(file ->
+                                            usual.registerOf(name, file.key()).shard() < BucketRecord.DEFAULT_SHARDS)
+                            ? usual.shards()
+                            : BucketRecord.DEFAULT_SHARDS);
+        });
+    }
+
+    private CompletableFuture<BucketInfo> createUnlessPresent(
+            String name, BucketRecord record, VersionId write, Patience patience) {
         return count.isFull()
                 .thenCompose(isFull -> {
                     ChangeFunction create = current -> !current.absent()
                             ? new Keep()
                             : isFull ? new Refuse(TOO_MANY) : begin(record, current, List.of());
-                    return commit(name, write, patience, create, settings.versioning() == Versioning.ON);
+                    return commit(
+                            name, write, patience, create, record.settings().versioning() == Versioning.ON);
                 })
                 .thenCompose(value -> describe(name, value));
     }
@@ -248,7 +279,9 @@ public final class BucketChanges {
      * bucket in this cluster, unless it was deleted since.
      */
     public CompletableFuture<Optional<BucketRecord>> takeOver(String name, RegisterValue former) {
-        BucketRecord brought = BucketRecord.fromBytes(former.payload());
+        BucketRecord stored = BucketRecord.fromBytes(former.payload());
+        BucketRecord brought = stored.withShards(
+                Math.min(stored.shards(), BucketRecord.shardsAt(node.views().level())));
         BucketRecord theirs = node.views().level().has(FormatLevel.TWO) ? brought : brought.withQuota(Quota.NONE);
         ChangeFunction merge = current -> {
             Optional<BucketRecord> own = BucketRecord.of(current);

@@ -3,12 +3,14 @@ package io.keplerfs.files.context;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Preconditions;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Registers.OfferResult;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.QueueRow;
@@ -21,19 +23,20 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Brings the newest value of a register to an owner that lacks it. The value is delivered as a late accept, which is always
- * safe.
+ * safe. The content of a small file waits for the bandwidth limit.
  *
  * <pre>
  * queue task "manifest"  id: register
  * </pre>
  */
-public record ManifestCatchUp(Views views, RegisterReader reader, ReplicationQueue queue) {
+public record ManifestCatchUp(
+        Views views, RegisterReader reader, ReplicationQueue queue, ChunkHandoff handoff, Loop loop) {
     private static final String MANIFEST = "manifest";
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Delivers the queued values from now on. Called once. */
     public void start() {
-        queue.handle(MANIFEST, this::deliver);
+        queue.handleWithoutTimeout(MANIFEST, this::deliver);
     }
 
     /** Records durably that these owners lack the newest value. Thread-safe. */
@@ -52,9 +55,27 @@ public record ManifestCatchUp(Views views, RegisterReader reader, ReplicationQue
     private CompletableFuture<Void> deliver(QueueRow task) {
         RegisterKey key = new WireReader(task.id()).register();
         // This node's own copy may be older than the value that the owner lacks.
-        return reader.read(key)
-                .thenCompose(
-                        found -> found.ballot().isZero() ? completedFuture(null) : offer(key, found, task.target()));
+        return reader.read(key).thenCompose(found -> {
+            if (found.ballot().isZero()) {
+                return completedFuture(null);
+            }
+            return found.value().payload().length <= ChunkHandoff.UNLIMITED_VALUE_BYTES
+                    ? offer(key, found, task.target())
+                    : offerInTurn(key, found, task.target());
+        });
+    }
+
+    /** An owner that returns also compares, and may have taken the value by now. */
+    private CompletableFuture<Void> offerInTurn(RegisterKey key, ReadResult found, NodeId target) {
+        CompletableFuture<Boolean> has = reader.registers()
+                .acceptedAt(target, views.ownersOf(key).stage(), List.of(key), TIMEOUT)
+                .thenApply(ballots -> ballots.get(0).compareTo(found.ballot()) >= 0);
+        // A node that cannot tell may be no owner any more, which the offer finds out.
+        return loop.onLoop(has.exceptionally(silent -> false))
+                .thenCompose(known -> known
+                        ? completedFuture(null)
+                        : handoff.turnToSend(target, found.value().payload().length)
+                                .thenCompose(turn -> offer(key, found, target)));
     }
 
     /** An owner refuses if it has promised a later ballot. A full round gets past a ballot that was never completed. */

@@ -39,6 +39,11 @@ public record FastWriteTarget(NodeContext node, BucketCatalog buckets, FormerBuc
         return refreshed.thenCompose(known -> spaceOf(key.bucket(), written));
     }
 
+    /** The register of a write in the space that {@link #spaceOf} has just told. A namesake may have had another number of shards. */
+    RegisterKey inShardOfBucket(RegisterKey key) {
+        return buckets.knownRegister(key.bucket(), key.key()).orElse(key);
+    }
+
     private CompletableFuture<Optional<String>> spaceOf(String space, WriteTime written) {
         Optional<UUID> takenIn = formerClusterOf(written);
         return takenIn.isEmpty()

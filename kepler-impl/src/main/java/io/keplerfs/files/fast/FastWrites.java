@@ -295,7 +295,23 @@ public final class FastWrites {
         } else if (!space.get().equals(key.bucket())) {
             return move(attempt, new RegisterKey(space.get(), key.shard(), key.key()));
         }
+        RegisterKey register = target.inShardOfBucket(key);
+        if (!register.equals(key)) {
+            return reshard(attempt.pending(), register);
+        }
         return histories.takes(key, attempt.value()) ? addToHistory(attempt) : deliver(attempt);
+    }
+
+    /** References name no shard, so the write keeps its upload. */
+    private CompletableFuture<Void> reshard(PendingWriteRow pending, RegisterKey to) {
+        return node.disk()
+                .write(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id())
+                        .ifPresent(now -> {
+                            add(tables, new PendingWriteRow(to, now.id(), now.ballot(), now.value()));
+                            tables.removePendingWrite(now.key(), now.id());
+                            forgetKeyIfIdle(tables, now.key());
+                        }))
+                .thenRun(node.queue()::wakeUp);
     }
 
     /** Makes the write a pending write of another register. References name their register, so the chunks need a new upload. */

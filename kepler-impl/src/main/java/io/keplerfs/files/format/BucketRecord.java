@@ -51,8 +51,14 @@ public record BucketRecord(
     public static final String BUCKETS = "$buckets";
     /** Reserved bucket with one register per access key. It has one shard. */
     public static final String KEYS = "$keys";
-    /** Spreads the manifests of a bucket over up to 16 sets of owners. A listing asks each of them. */
+    /** The shards of reserved buckets, and of buckets that were created below format level 3. */
     public static final int DEFAULT_SHARDS = 16;
+
+    /**
+     * The shards of a new bucket. With 256, the fullest of 12 nodes would have more than 1.25 times the mean in one cluster of six. Each
+     * shard adds two bytes to the request of a listing, and a digest to the comparisons of its owners.
+     */
+    public static final int SPREAD_SHARDS = 512;
 
     /** Stands for a bucket that has no record, because it was deleted or holds conflicts or uploads in parts. */
     public static final BucketRecord UNRECORDED = new BucketRecord(0, DEFAULT_SHARDS, BucketSettings.DEFAULTS);
@@ -72,6 +78,16 @@ public record BucketRecord(
     /** The first bucket with its name. */
     public BucketRecord(long createdMillis, int shards, BucketSettings settings) {
         this(createdMillis, shards, settings, 0, false, false, Quota.NONE);
+    }
+
+    /** The shards of a bucket that is created now. Earlier releases take all buckets of one name to have the same number. */
+    public static int shardsAt(FormatLevel level) {
+        return level.has(FormatLevel.THREE) ? SPREAD_SHARDS : DEFAULT_SHARDS;
+    }
+
+    /** For a bucket that is not stored yet. */
+    public BucketRecord withShards(int other) {
+        return new BucketRecord(createdMillis, other, settings, sinceMillis, hasOwnSpace, isClosing, quota);
     }
 
     public byte[] toBytes() {
@@ -164,16 +180,16 @@ public record BucketRecord(
         return space.equals(space(BucketNames.bucketOf(space)));
     }
 
-    /** The registers, one in each shard, that get a tombstone before a delete looks for files. */
+    /** The registers, one in each of the first 16 shards, that get a tombstone before a delete looks for files. */
     public List<RegisterKey> deleteNotices(String name) {
-        return IntStream.range(0, shards)
+        return IntStream.range(0, Math.min(shards, DEFAULT_SHARDS))
                 .mapToObj(shard -> new RegisterKey(space(name), shard, DELETE_NOTICE))
                 .toList();
     }
 
-    /** The notice in the shard of this file. */
-    public static RegisterKey deleteNoticeBeside(RegisterKey file) {
-        return new RegisterKey(file.bucket(), file.shard(), DELETE_NOTICE);
+    /** The notice that stands for the shard of this file. In a bucket of 16 shards it is in the same one. */
+    public static RegisterKey deleteNoticeFor(RegisterKey file) {
+        return new RegisterKey(file.bucket(), file.shard() % DEFAULT_SHARDS, DELETE_NOTICE);
     }
 
     public static boolean isDeleteNotice(RegisterKey key) {

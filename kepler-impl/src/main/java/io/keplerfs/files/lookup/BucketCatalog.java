@@ -121,7 +121,7 @@ public final class BucketCatalog {
 
     /**
      * A partition may separate this node from the owners of the record, but not from those of a file. Then files of a cached bucket
-     * can still be read and written. A delete leaves a notice in every shard, so any shard without one proves that the bucket exists.
+     * can still be read and written. A delete leaves all its notices first, so any missing one proves that the bucket exists.
      */
     private CompletableFuture<BucketRecord> unlessDeleted(String bucket, Cached cached, Duration timeout) {
         BucketRecord record = cached.record().orElseThrow();
@@ -268,9 +268,25 @@ public final class BucketCatalog {
     public CompletableFuture<RegisterKey> registerEvenIfDeleted(String space, String key, Duration timeout) {
         return requireSpace(space, timeout)
                 .thenApply(record -> record.registerOf(record.hasOwnSpace() ? BucketNames.bucketOf(space) : space, key))
-                // Nobody can read a file of a deleted bucket, so none is needed, whichever register is asked.
-                .exceptionallyCompose(
-                        Futures.fallback(NotFoundException.class, BucketRecord.UNRECORDED.registerOf(space, key)));
+                .exceptionallyCompose(Futures.recover(
+                        NotFoundException.class, missing -> registerWithoutRecord(space, key, timeout)));
+    }
+
+    /** A forced view may have lost the record of a bucket that has files. Only the file tells then how many shards there are. */
+    private CompletableFuture<RegisterKey> registerWithoutRecord(String space, String key, Duration timeout) {
+        RegisterKey ofFew = BucketRecord.UNRECORDED.registerOf(space, key);
+        RegisterKey ofMany = BucketRecord.UNRECORDED
+                .withShards(BucketRecord.shardsAt(versions.views().level()))
+                .registerOf(space, key);
+        return ofMany.equals(ofFew)
+                ? completedFuture(ofFew)
+                : versions.newest(ofMany, timeout).thenApply(value -> value.isNone() ? ofFew : ofMany);
+    }
+
+    /** The register of a file in a space that was {@linkplain #require required} a moment ago. Empty if it has no record. */
+    public Optional<RegisterKey> knownRegister(String space, String key) {
+        String bucket = BucketNames.bucketOf(space);
+        return cached(bucket).filter(record -> record.hasSpace(space)).map(record -> record.registerOf(bucket, key));
     }
 
     /** As {@link #require}, but never from the cache. */

@@ -39,11 +39,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures a page of 1,000 files, at one owner and merged over three: a million files ({@code -Dfiles=N}) of one bucket
- * in 16 shards on real disks. The median of each kind of page must stay under 20 ms.
+ * in 512 shards ({@code -Dshards}) on real disks. The median of each kind of page must stay under 20 ms.
  */
 class ListingFigures {
     private static final int FILES = Integer.getInteger("files", 1_000_000);
-    private static final int SHARDS = 16;
+    private static final int SHARDS = Integer.getInteger("shards", 512);
     /** The other files are at the top of the bucket. */
     private static final int IN_FOLDERS = FILES / 10 * 9;
 

@@ -1,12 +1,16 @@
 package io.keplerfs.cluster.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.mockingDetails;
 
 import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.util.List;
@@ -122,6 +126,35 @@ class StoredOwnershipTest {
             assertThat(before.owns(ME, partition) || !after.owns(ME, partition)).isTrue();
         });
         assertThat(kept()).hasSizeLessThan(65);
+    }
+
+    /** Enters the stage, and returns how many rows that has set aside. */
+    private long setAsideBy(Ownership before, Ownership after) {
+        enter(null, before);
+        fill();
+        long aside = store.write(tables -> {
+                    Store.Transaction watched = mock(Store.Transaction.class, delegatesTo(tables));
+                    assertThat(stored.enter(watched, before, after, null)).isEmpty();
+                    return mockingDetails(watched).getInvocations().stream()
+                            .filter(call -> call.getMethod().getName().equals("setAsideRegister"))
+                            .count();
+                })
+                .join();
+        assertThat(kept()).hasSizeLessThan(65);
+        return aside;
+    }
+
+    @Test
+    void rowsOfPartitionsThatComeBackAreSetAsideOnlyIfAnOwnerMayBeLost() {
+        View four = view(3, 2, 1, 2, 3, 4);
+        Ownership before = Ownership.settled(four);
+        List<ViewMember> drained = four.members().stream()
+                .map(member -> member.withDraining(member.id().equals(id(1))))
+                .toList();
+
+        assertThat(setAsideBy(before, before.movingTo(four.successor(drained)))).isZero();
+        assertThat(setAsideBy(before, before.movingTo(view(4, 2, 2, 3, 4)))).isPositive();
+        assertThat(setAsideBy(before, before.forced(four.members()))).isPositive();
     }
 
     @Test

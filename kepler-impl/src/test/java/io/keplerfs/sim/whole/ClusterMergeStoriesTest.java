@@ -9,6 +9,7 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells what happens to single files when two clusters become one. */
 @Tag("long")
@@ -56,6 +59,32 @@ class ClusterMergeStoriesTest {
             assertThat(apart.read(node, "changed")).isEqualTo("new");
             assertThat(apart.read(node, "in both")).isEqualTo("of the large cluster");
             assertThat(apart.conflicts(node)).isEmpty();
+        }
+    }
+
+    /** @param old the cluster whose bucket is from level 2 */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void bucketsWithDifferentNumbersOfShardsBecomeOne(int old) {
+        Release second = new Release("ded580ac", 1, 2);
+        ClustersApart apart = new ClustersApart(
+                1, List.of(2, 1), Duration.ofDays(100), node -> node / 2 == old ? second : Release.THIS);
+        for (WholeNode node : apart.clusters.get(old)) {
+            node.crash();
+            node.release = Release.THIS;
+            node.start();
+        }
+        apart.pass(Duration.ofMinutes(1));
+        apart.await(apart.clusters.get(old).get(0).levels().finish());
+        apart.put(apart.clusters.get(0).get(0), "large", "of the large cluster");
+        apart.put(apart.clusters.get(1).get(0), "small", "of the small cluster".repeat(20));
+
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+
+        for (WholeNode node : apart.nodes) {
+            assertThat(apart.read(node, "large")).isEqualTo("of the large cluster");
+            assertThat(apart.read(node, "small")).isEqualTo("of the small cluster".repeat(20));
         }
     }
 

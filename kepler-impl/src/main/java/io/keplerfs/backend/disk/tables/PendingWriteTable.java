@@ -66,16 +66,22 @@ public final class PendingWriteTable {
         return bucket == null ? whole("") : whole("WHERE bucket = ?", bucket);
     }
 
-    /** Asks each shard for one key more than the limit, because the first one may be that of the cursor. Damaged rows count too. */
+    /** Asks each shard that has any for one key more than the limit, because the first one may be that of the cursor. Damaged rows count too. */
     List<RegisterKey> keys(RegisterRange range) {
         String query =
                 "SELECT DISTINCT bucket, shard, key FROM intents WHERE bucket = ? AND shard = ? AND key >= ? ORDER BY key LIMIT ?";
         List<RegisterKey> keys = new ArrayList<>();
-        for (int shard : range.shards()) {
+        for (int shard = shardAbove(range, -1); shard >= 0; shard = shardAbove(range, shard)) {
             RegisterKey begin = new RegisterKey(range.bucket(), shard, range.begin());
             keys.addAll(sql.list(query, row -> row.register(1), begin, range.limit() + 1L));
         }
         return range.firstOf(keys.stream());
+    }
+
+    /** -1 if there is none. */
+    private int shardAbove(RegisterRange range, int shard) {
+        String query = "SELECT shard FROM intents WHERE bucket = ? AND shard > ? ORDER BY shard LIMIT 1";
+        return sql.first(query, row -> row.int32(1), range.bucket(), shard).orElse(-1);
     }
 
     private List<PendingWriteRow> whole(String condition, Object... parameters) {

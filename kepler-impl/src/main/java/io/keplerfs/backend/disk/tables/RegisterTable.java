@@ -263,10 +263,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     void setAside(RegisterKey key) {
         Stored stored = findRecent(key);
         if (stored.exists()) {
-            RegisterRow row = stored.row();
-            String put =
-                    "INSERT OR REPLACE INTO files_aside(" + OF_EVERY_SCHEMA + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)";
-            sql.update(put, key, row.promised(), row.accepted(), row.value(), row.memory());
+            new AsideTable(sql).put(stored.row());
             remove(key);
         }
     }

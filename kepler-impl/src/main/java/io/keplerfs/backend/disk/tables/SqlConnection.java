@@ -13,6 +13,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -93,6 +94,13 @@ public final class SqlConnection implements AutoCloseable {
     public void pragma(String setting) throws SQLException {
         run("PRAGMA " + setting);
         discard("PRAGMA " + setting);
+    }
+
+    /** Runs a statement to its end. The driver takes only the first step of a prepared one. */
+    public void runToEnd(String statement) throws SQLException {
+        try (Statement whole = connection.createStatement()) {
+            whole.executeUpdate(statement);
+        }
     }
 
     public void rollBack() {

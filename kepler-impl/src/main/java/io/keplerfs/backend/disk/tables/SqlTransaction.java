@@ -13,6 +13,7 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -182,6 +183,11 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
     @Override
     public void setAsideRegister(RegisterKey key) {
         changing(key).registers().setAside(key);
+    }
+
+    @Override
+    public int purgeSetAside(Duration keptFor, boolean olderReleases) {
+        return new AsideTable(tables().sql()).purge(nowMillis(), keptFor, olderReleases);
     }
 
     @Override

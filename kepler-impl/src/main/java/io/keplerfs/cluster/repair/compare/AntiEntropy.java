@@ -154,7 +154,7 @@ public final class AntiEntropy implements PausableJob {
             }
             lacking += pairing.lacking.size();
         }
-        return searched ? lacking : node.store().usage().chunks();
+        return searched ? lacking : Math.max(1, node.store().usage().chunks());
     }
 
     /** Takes the references of the other owners now, unless that began within this time. */

@@ -13,6 +13,7 @@ import io.keplerfs.cluster.repair.compare.DigestMessages.ReferenceEntry;
 import io.keplerfs.cluster.repair.compare.DigestMessages.RegisterEntry;
 import io.keplerfs.cluster.repair.compare.RegisterRepair.ImportResult;
 import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
@@ -72,6 +73,7 @@ public final class DigestComparison {
 
     private final Loop loop;
     private final Store store;
+    private final ChunkHandoff handoff;
     private final DigestClient client;
     private final RegisterRepair registers;
     private final ReferenceRepair references;
@@ -93,6 +95,7 @@ public final class DigestComparison {
             BooleanSupplier goesOn) {
         this.loop = node.loop();
         this.store = node.store();
+        this.handoff = node.handoff();
         this.client = client;
         this.registers = registers;
         this.references = references;
@@ -250,7 +253,7 @@ public final class DigestComparison {
         CompletableFuture<List<RegisterEntry>> read =
                 topic.gives ? store.read(tables -> DigestServer.registers(tables, items)) : client.registers(items);
         Set<Digest> asked = items.stream().map(Item::digest).collect(Collectors.toSet());
-        return read.thenCompose(rows -> {
+        return loop.onLoop(read).thenCompose(this::withinLimit).thenCompose(rows -> {
             Map<Digest, RegisterEntry> sent =
                     Maps.filterKeys(Maps.uniqueIndex(rows, RegisterEntry::digest), asked::contains);
             // Some values did not fit into the answer. If none came, all have changed meanwhile.
@@ -261,6 +264,16 @@ public final class DigestComparison {
                     .thenCompose(stored -> pause(rows.size()))
                     .thenCompose(over -> inBatches(rest, DigestMessages.MAX_ROWS, this::sendRegisters));
         });
+    }
+
+    /** Values hold the content of small files. Deletes and leases need not wait for the copies of chunks. */
+    private CompletableFuture<List<RegisterEntry>> withinLimit(List<RegisterEntry> rows) {
+        long bytes = rows.stream().mapToLong(row -> row.value().length).sum();
+        if (rows.stream().allMatch(row -> row.value().length <= ChunkHandoff.UNLIMITED_VALUE_BYTES)) {
+            return CompletableFuture.completedFuture(rows);
+        }
+        return (topic.gives ? handoff.turnToSend(client.peer(), bytes) : handoff.turnToFetch(client.peer(), bytes))
+                .thenApply(turn -> rows);
     }
 
     private CompletableFuture<Void> takeRegister(RegisterEntry row) {

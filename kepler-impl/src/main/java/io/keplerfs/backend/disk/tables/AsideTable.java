@@ -1,0 +1,59 @@
+package io.keplerfs.backend.disk.tables;
+
+import com.google.common.primitives.Longs;
+import io.keplerfs.spi.RegisterRow;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Keeps registers for operators in the table {@code files_aside}, until they are old enough.
+ *
+ * <p>Earlier releases must open the table, so its rows have no time. One setting has it for all. A node that returns sets its rows
+ * aside before it is sure of the cluster's time, so the next purge sets it.
+ */
+record AsideTable(SqlConnection sql) {
+    /** Setting of a long: the time from which the age counts. Missing if only earlier releases have set rows aside. */
+    private static final String SINCE = "aside since";
+
+    private static final long NOT_YET = 0;
+
+    /** Rows have up to 1 MiB, and other writes wait for the transaction. */
+    private static final int PURGED_AT_ONCE = 64;
+
+    private static final String PUT = "INSERT OR REPLACE INTO files_aside(" + RegisterTable.OF_EVERY_SCHEMA
+            + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)";
+
+    private static final String PURGE = "DELETE FROM files_aside WHERE (bucket, shard, key) IN"
+            + " (SELECT bucket, shard, key FROM files_aside ORDER BY bucket, shard, key LIMIT ?)";
+
+    void put(RegisterRow row) {
+        sql.update(PUT, row.key(), row.promised(), row.accepted(), row.value(), row.memory());
+        if (!since().equals(Optional.of(NOT_YET))) {
+            setSince(NOT_YET);
+        }
+    }
+
+    /** See {@link io.keplerfs.spi.Store.Transaction#purgeSetAside}. */
+    int purge(long nowMillis, Duration keptFor, boolean olderReleases) {
+        Optional<Long> since = since();
+        if (!sql.exists("SELECT 1 FROM files_aside LIMIT 1")) {
+            // After a downgrade, new rows must not inherit this time.
+            since.ifPresent(over -> sql.update("DELETE FROM settings WHERE name = ?", SINCE));
+            return 0;
+        } else if (since.isEmpty() && olderReleases) {
+            return sql.update(PURGE, PURGED_AT_ONCE);
+        } else if (since.orElse(NOT_YET) == NOT_YET) {
+            setSince(Math.max(1, nowMillis));
+            return 0;
+        }
+        return nowMillis - since.orElseThrow() >= keptFor.toMillis() ? sql.update(PURGE, PURGED_AT_ONCE) : 0;
+    }
+
+    private Optional<Long> since() {
+        return new SettingTable(sql).find(SINCE).map(Longs::fromByteArray);
+    }
+
+    private void setSince(long millis) {
+        new SettingTable(sql).put(SINCE, Longs.toByteArray(millis));
+    }
+}
