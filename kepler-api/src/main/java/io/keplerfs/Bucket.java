@@ -211,6 +211,8 @@ public interface Bucket {
      * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others. It keeps its notes too,
      * but not their hold, and of S3's grants only {@linkplain CopyAccess those that count for the original}. If the options have notes, the copy keeps nothing of all this.
      *
+     * <p>The copy of a whole encrypted file stays encrypted. In other cases the bytes are stored anew if a source or this bucket is encrypted.
+     *
      * @param pieces 1 to {@value #MAX_PIECES} pieces of any buckets
      * @throws NotFoundException if a source does not exist, or lacks the version that its piece names
      * @throws InvalidRequestException if a range does not lie within its file, or for {@link Durability#FAST}
@@ -550,7 +552,7 @@ public interface Bucket {
         return CompareAndSet.repeatBlocking(() -> {
             FileInfo seen = version.isPresent()
                     ? versions()
-                            .snapshot(key, version.get(), GetOptions.defaults())
+                            .snapshot(key, version.get(), GetOptions.defaults().withStoredBytes())
                             .info()
                     : head(key, GetOptions.defaults());
             return versions().replaceNotes(seen, change.apply(seen.notes()), false);
@@ -560,8 +562,9 @@ public interface Bucket {
     /** Async twin of {@link #annotate}. */
     default CompletableFuture<FileInfo> annotateAsync(
             String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
-        return CompareAndSet.repeat(() -> version.map(id ->
-                        versions().snapshotAsync(key, id, GetOptions.defaults()).thenApply(FileSnapshot::info))
+        return CompareAndSet.repeat(() -> version.map(id -> versions()
+                        .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
+                        .thenApply(FileSnapshot::info))
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
                 .thenCompose(seen -> versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)));
     }

@@ -1,11 +1,14 @@
 package io.keplerfs;
 
+import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.S3Notes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Says what a bucket keeps. {@link KeplerCluster#changeBucket} changes it.
@@ -88,5 +91,38 @@ public record BucketSettings(Versioning versioning, boolean holds, Map<String, S
         Map<String, String> changed = new HashMap<>(notes);
         changed.remove(name);
         return new BucketSettings(versioning, holds, changed);
+    }
+
+    /** Encrypts new files under the key {@code default}. See {@link #withEncryption(String)}. */
+    public BucketSettings withEncryption() {
+        return withEncryption(EncryptionRule.DEFAULT_KEY);
+    }
+
+    /**
+     * Encrypts the content of new files with AES-256, whichever way they come in. Files that exist stay as they are. A write fails
+     * with {@link ForbiddenException} on a node that lacks the key. To S3 clients this is the bucket's default encryption with SSE-KMS.
+     *
+     * @param keyName a name in the {@linkplain KeplerOptions.Builder#encryptionKeyFile key file}, or of the {@linkplain
+     *     KeplerOptions.Builder#encryptionKeys provider}
+     * @throws IllegalArgumentException if no key can have this name
+     */
+    public BucketSettings withEncryption(String keyName) {
+        return encrypting(Optional.of(keyName));
+    }
+
+    /** Stores new files as they come. Encrypted files stay encrypted and readable. */
+    public BucketSettings withoutEncryption() {
+        return encrypting(Optional.empty());
+    }
+
+    /** The name of the key under which new files are encrypted. Empty if they are not. */
+    public Optional<String> encryptionKey() {
+        return EncryptionRule.in(notes).map(EncryptionRule::keyName);
+    }
+
+    private BucketSettings encrypting(Optional<String> keyName) {
+        return EncryptionRule.note(notes, keyName)
+                .map(note -> withNote(S3Notes.ENCRYPTION, note))
+                .orElseGet(() -> withoutNote(S3Notes.ENCRYPTION));
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.Map;
@@ -68,6 +69,11 @@ public record FileInfo(
     /** Whether the text is the {@link #tag()} or the {@link #etag()}. Conditions on a tag take either. */
     public boolean hasTag(String text) {
         return text.equals(tag()) || text.equals(etag());
+    }
+
+    /** Whether the content is stored encrypted. A remote client learns it only with the rights read, write and buckets. */
+    public boolean isEncrypted() {
+        return notes.pairs().containsKey(S3Notes.ENCRYPTION);
     }
 
     /** Replaces {@link #notes()}. */

@@ -9,16 +9,19 @@ public final class GetOptions {
     /** Longer times do not fit into nanoseconds. */
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
-    private static final GetOptions DEFAULTS = new GetOptions(Consistency.QUORUM, false, PutOptions.DEFAULT_TIMEOUT);
+    private static final GetOptions DEFAULTS =
+            new GetOptions(Consistency.QUORUM, false, PutOptions.DEFAULT_TIMEOUT, false);
 
     private final Consistency consistency;
     private final boolean verifySha256;
     private final Duration timeout;
+    private final boolean storedBytes;
 
-    private GetOptions(Consistency consistency, boolean verifySha256, Duration timeout) {
+    private GetOptions(Consistency consistency, boolean verifySha256, Duration timeout, boolean storedBytes) {
         this.consistency = Objects.requireNonNull(consistency, "consistency");
         this.verifySha256 = verifySha256;
         this.timeout = checkTimeout(timeout);
+        this.storedBytes = storedBytes;
     }
 
     /** Reads the latest acknowledged version, with {@link Consistency#QUORUM}. */
@@ -33,17 +36,32 @@ public final class GetOptions {
 
     /** Replaces {@link #consistency()}. */
     public GetOptions withConsistency(Consistency value) {
-        return new GetOptions(value, verifySha256, timeout);
+        return new GetOptions(value, verifySha256, timeout, storedBytes);
     }
 
     /** Turns {@link #verifySha256()} on. */
     public GetOptions withVerifySha256() {
-        return new GetOptions(consistency, true, timeout);
+        return new GetOptions(consistency, true, timeout, storedBytes);
     }
 
     /** Replaces {@link #timeout()}. */
     public GetOptions withTimeout(Duration value) {
-        return new GetOptions(consistency, verifySha256, value);
+        return new GetOptions(consistency, verifySha256, value, storedBytes);
+    }
+
+    /** Turns {@link #storedBytes()} on. */
+    public GetOptions withStoredBytes() {
+        return new GetOptions(consistency, verifySha256, timeout, true);
+    }
+
+    /**
+     * True if an encrypted file is read as its cipher text, which needs no key. That is for backups, which must also keep its notes
+     * and its {@linkplain FileSnapshot#parts parts}. Otherwise a read gives the content, or fails with {@link ForbiddenException} if the node lacks the key.
+     *
+     * @see PutOptions#withStoredBytes
+     */
+    public boolean storedBytes() {
+        return storedBytes;
     }
 
     /** Which version may be read. */
@@ -80,7 +98,7 @@ public final class GetOptions {
     }
 
     private List<Object> all() {
-        return List.of(consistency, verifySha256, timeout);
+        return List.of(consistency, verifySha256, timeout, storedBytes);
     }
 
     static Duration checkTimeout(Duration timeout) {

@@ -5,6 +5,7 @@ import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
 import io.keplerfs.spi.ChunkStorage;
+import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
@@ -329,6 +330,11 @@ public final class KeplerOptions {
                 .or(() -> Optional.ofNullable(values.storeFactory));
     }
 
+    /** See {@link Builder#encryptionKeys}. */
+    public Optional<EncryptionKeyProvider> encryptionKeys() {
+        return Optional.ofNullable(values.encryptionKeys);
+    }
+
     /** See {@link Builder#chunkStorage}. */
     public Optional<ChunkStorage> chunkStorage() {
         return Optional.ofNullable(values.chunkStorage);
@@ -378,6 +384,7 @@ public final class KeplerOptions {
         private @Nullable Supplier<? extends Store> store;
         private Store.@Nullable Factory storeFactory;
         private @Nullable ChunkStorage chunkStorage;
+        private @Nullable EncryptionKeyProvider encryptionKeys;
         private final List<UnaryOperator<Store>> storeWrappers = new ArrayList<>();
         private final List<UnaryOperator<Transport>> transportWrappers = new ArrayList<>();
         private final List<UnaryOperator<Membership>> membershipWrappers = new ArrayList<>();
@@ -733,6 +740,20 @@ public final class KeplerOptions {
         }
 
         /**
+         * Reads the keys of {@linkplain BucketSettings#withEncryption encrypted buckets} from this file, at the start and then once a minute. Each line
+         * has a name, a blank and 32 bytes in base64. It is the same setting as {@link S3Options#keyFile}, and needs no S3 port. Default: no keys.
+         */
+        public Builder encryptionKeyFile(Path file) {
+            return s3(s3 -> s3.withKeyFile(file));
+        }
+
+        /** Takes the keys of {@linkplain BucketSettings#withEncryption encrypted buckets} from the host, in place of a key file. */
+        public Builder encryptionKeys(EncryptionKeyProvider provider) {
+            encryptionKeys = Objects.requireNonNull(provider, "provider");
+            return this;
+        }
+
+        /**
          * Keeps the bytes of chunks in this storage. The metadata and small files stay in the data directory, which needs the same
          * storage at every later start. The node does not close it. Default: files in the data directory.
          */
@@ -800,6 +821,10 @@ public final class KeplerOptions {
                 throw new IllegalArgumentException(
                         "chunkStorage needs the built-in store, but this node is in memory or has another store. Set only one of them");
             }
+            if (encryptionKeys != null && options.s3().keyFile().isPresent()) {
+                throw new IllegalArgumentException(
+                        "encryptionKeys and S3_KEY_FILE (encryptionKeyFile) are both set. Set one of them");
+            }
             if (seedProvider != null && !options.seeds().isEmpty()) {
                 throw new IllegalArgumentException("seeds and seedProvider are both set. Set one of them");
             }
@@ -815,6 +840,7 @@ public final class KeplerOptions {
             copy.store = store;
             copy.storeFactory = storeFactory;
             copy.chunkStorage = chunkStorage;
+            copy.encryptionKeys = encryptionKeys;
             copy.storeWrappers.addAll(storeWrappers);
             copy.transportWrappers.addAll(transportWrappers);
             copy.membershipWrappers.addAll(membershipWrappers);

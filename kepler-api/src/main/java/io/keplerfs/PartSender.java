@@ -79,7 +79,7 @@ final class PartSender {
     private boolean areOfSource(List<PartInfo> parts) throws IOException {
         for (PartInfo part : parts) {
             try (FileRange local = new FileRange(source, layout, part.number())) {
-                if (!local.sha256().equals(part.tag())) {
+                if (!part.tag().startsWith(local.sha256())) {
                     return false;
                 }
             }

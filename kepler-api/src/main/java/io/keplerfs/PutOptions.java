@@ -210,6 +210,15 @@ public final class PutOptions {
         return with(changed -> changed.expires = false);
     }
 
+    /**
+     * Stores bytes and notes as they are, even in an encrypted bucket. That is for the restore of what {@link GetOptions#withStoredBytes}
+     * has read. An upload in parts needs it for its beginning and for each part. Without it, the node encrypts as the bucket says, and
+     * drops a data key that the notes have brought from another file.
+     */
+    public PutOptions withStoredBytes() {
+        return with(changed -> changed.storedBytes = true);
+    }
+
     /** Replaces {@link #timeout()}. */
     public PutOptions withTimeout(Duration value) {
         Duration checked = GetOptions.checkTimeout(value);
@@ -266,6 +275,11 @@ public final class PutOptions {
     /** See {@link #withNotesAtEnd}. */
     public Optional<Supplier<Notes>> notesAtEnd() {
         return values.notesAtEnd;
+    }
+
+    /** See {@link #withStoredBytes}. */
+    public boolean storedBytes() {
+        return values.storedBytes;
     }
 
     /** False after {@link #withoutExpiry()}. */
@@ -457,6 +471,7 @@ public final class PutOptions {
         Notes notes = Notes.NONE;
         Optional<Supplier<Notes>> notesAtEnd = Optional.empty();
         boolean expires = true;
+        boolean storedBytes;
         OptionalLong fencingToken = OptionalLong.empty();
         String contentType = FileInfo.DEFAULT_CONTENT_TYPE;
         boolean hasContentType;
@@ -478,6 +493,7 @@ public final class PutOptions {
             notes = from.notes;
             notesAtEnd = from.notesAtEnd;
             expires = from.expires;
+            storedBytes = from.storedBytes;
             fencingToken = from.fencingToken;
             contentType = from.contentType;
             hasContentType = from.hasContentType;
@@ -505,7 +521,8 @@ public final class PutOptions {
                     version,
                     retry,
                     timeout,
-                    progress);
+                    progress,
+                    storedBytes);
         }
     }
 }

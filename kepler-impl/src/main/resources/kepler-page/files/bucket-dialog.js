@@ -136,6 +136,7 @@ function BucketDialog({ bucket, close }) {
       <dl class="usage">
         ${usage && html`<${Usage} usage=${usage}/>`}
         ${settings && !mayChangeSettings(bucket) && html`<${Fact} name="Versioning">${settings.versioning}<//>`}
+        ${settings?.notes?.['s3.encryption']?.includes('SSEAlgorithm') && html`<${Fact} name="Encryption">on<//>`}
         ${settings && html`<${Expiry} ...${{ bucket, settings }}/>`}
       </dl>
       ${failure && html`<p role="alert">Size and quota are not known. ${failure.message}</p>`}

@@ -68,6 +68,11 @@ public interface ClusterAdmin {
         throw new UnsupportedOperationException(getClass().getName() + " knows no quotas");
     }
 
+    /** Rotation of the keys of encrypted files. */
+    default DataKeys dataKeys() {
+        throw new UnsupportedOperationException(getClass().getName() + " knows no data keys");
+    }
+
     /** Makes the keys and links with which others call the HTTP gateways. */
     AccessKeys accessKeys();
 

@@ -5,6 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.text.S3Notes;
 
 /** Says whether a stored file has the content type, the metadata and the notes that a transfer would give it. */
 final class DescriptionCheck {
@@ -27,8 +28,17 @@ final class DescriptionCheck {
         Notes notes = inherits ? original.notes() : put.notes();
         return copy.contentType().equals(inheritsType ? original.contentType() : put.contentType())
                 && copy.metadata().equals(inherits && put.metadata().isEmpty() ? original.metadata() : put.metadata())
-                && (put.notesAtEnd().isPresent() || hasNotes(copy.notes(), notes))
+                && (put.notesAtEnd().isPresent() || hasNotes(ofContent(copy.notes()), ofContent(notes)))
                 && isHeldIfWanted(copy, put.notes());
+    }
+
+    /** A copy may be encrypted under another key than its original. */
+    private static Notes ofContent(Notes notes) {
+        Notes left = notes;
+        for (String name : S3Notes.OF_STORED_BYTES) {
+            left = left.without(name);
+        }
+        return left;
     }
 
     /** A copy may lack grants, because {@link CopyAccess} drops some by the settings of the buckets. It never has more. */

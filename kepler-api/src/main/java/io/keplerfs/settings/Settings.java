@@ -149,7 +149,7 @@ public final class Settings {
                 .means("Length of a day in lifecycle rules, which only tests shorten");
         declare("s3.key-file", PATH, null)
                 .partOf(S3, S3Options::withKeyFile)
-                .means("File with the keys for server-side encryption over S3. The same on every node");
+                .means("File with the keys of encrypted buckets, also without S3. The same on every node");
     }
 
     public static final Setting<String> ZONE = declare("zone", FREE_TEXT.checkedBy(Settings::checkZone), "")

@@ -1,5 +1,6 @@
 package io.keplerfs.text;
 
+import java.util.List;
 import java.util.Map;
 
 /** Names the notes of the S3 endpoint that copies, restores and events have to mind too. */
@@ -12,7 +13,17 @@ public final class S3Notes {
     public static final String POLICY = "s3.policy";
     public static final String OWNERSHIP = "s3.ownership";
     public static final String BLOCK = "s3.publicAccessBlock";
+
+    /** Of a bucket, its {@link EncryptionRule}. Of a file or an upload, its wrapped data key. */
     public static final String ENCRYPTION = "s3.encryption";
+
+    public static final String CHECKSUM = "s3.checksum";
+
+    /** Present and empty if the tags of the parts of a file count. Those of an encrypted file have the salts. */
+    public static final String MULTIPART = "s3.multipart";
+
+    /** The notes of a file that are true only of its stored bytes. They end when its content is encrypted anew. */
+    public static final List<String> OF_STORED_BYTES = List.of(ENCRYPTION, CHECKSUM, MULTIPART);
 
     /** A restore writes these rules last. They would expire an older version that is the current one for a moment. */
     public static final String LIFECYCLE = "s3.lifecycle";

@@ -20,7 +20,7 @@ final class CommandGroups implements IHelpSectionRenderer {
             new Group("Browse", "ls stat find tree du versions watch uploads conflicts"),
             new Group("Buckets", "mb rb buckets import webhook"),
             new Group("Operate a cluster", "status repair scrub owners gc drain shrink evict upgrade"),
-            new Group("Security", "access keys"),
+            new Group("Security", "access keys rewrap"),
             new Group("Back up and recover", "mirror restore backup rebuild force-view"));
 
     @Override

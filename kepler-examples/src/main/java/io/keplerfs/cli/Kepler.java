@@ -12,6 +12,7 @@ import io.keplerfs.cli.admin.MirrorCommand;
 import io.keplerfs.cli.admin.OwnersCommand;
 import io.keplerfs.cli.admin.RebuildCommand;
 import io.keplerfs.cli.admin.RepairCommand;
+import io.keplerfs.cli.admin.RewrapCommand;
 import io.keplerfs.cli.admin.ScrubCommand;
 import io.keplerfs.cli.admin.ShrinkCommand;
 import io.keplerfs.cli.admin.StatusCommand;
@@ -185,6 +186,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
                         new LinkCommand(),
                         new KeysCommand(),
                         new ImportCommand(),
+                        new RewrapCommand(),
                         new MirrorCommand(),
                         new WebhookCommand(),
                         new BackupCommand(),

@@ -21,6 +21,7 @@ import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.NodeMaintenance;
@@ -225,6 +226,11 @@ public final class RemoteCluster
     @Override
     public Quotas quotas() {
         return new RemoteQuotas(requests, client.ordinary());
+    }
+
+    @Override
+    public DataKeys dataKeys() {
+        return new RemoteDataKeys(requests, client.ordinary());
     }
 
     @Override

@@ -6,11 +6,13 @@ import static io.keplerfs.json.FileJson.UNFILTERED;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -84,7 +86,20 @@ record RemoteFile(
     private FileStream stream(FileInfo headers, Response response) throws IOException {
         RemoteFile version = at(headers.version());
         FileInfo file = FileHeaders.omitNotes(response) ? version.show("info", as(UNFILTERED.file())) : headers;
+        checkDecrypted(file, response);
         return new FileStream(file, new RemoteStream(file, version, response));
+    }
+
+    /** A gateway of ded580ac sends the stored bytes, whatever is asked. */
+    void checkDecrypted(FileInfo file, Response response) throws ForbiddenException {
+        if (file.isEncrypted()
+                && !options.storedBytes()
+                && !BytesHeader.CONTENT.equals(response.header(BytesHeader.NAME))) {
+            response.close();
+            throw new ForbiddenException(
+                    "read " + bucket + "/" + key
+                            + ": the file is encrypted, and the release of this gateway cannot decrypt it. Update that node, or call another one");
+        }
     }
 
     List<PartInfo> parts() throws IOException {

@@ -2,6 +2,7 @@ package io.keplerfs.client;
 
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.BlockStream;
@@ -102,9 +103,10 @@ final class RemoteStream extends BlockStream {
                 FileHeaders.checkRange(file, position, end - 1, started);
                 return started;
             });
+            source.checkDecrypted(file, open);
             response = open;
             return open;
-        } catch (UnavailableException | CorruptFileException outcome) {
+        } catch (UnavailableException | CorruptFileException | ForbiddenException outcome) {
             throw outcome;
         } catch (IOException gone) {
             throw new UnavailableException(

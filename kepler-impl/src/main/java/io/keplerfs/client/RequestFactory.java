@@ -12,6 +12,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.json.NotesJson;
@@ -304,6 +305,7 @@ final class RequestFactory {
         return checked(name + " v" + version, what -> {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
             headers.add("Content-Type", options.contentType());
+            headers.add(BytesHeader.NAME, BytesHeader.of(options.storedBytes()));
             FileHeaders.addMetadata(options.metadata(), headers);
             conditions(headers, options.ifMatch(), options.fencingToken());
             if (options.onlyIfAbsent()) {
@@ -379,7 +381,7 @@ final class RequestFactory {
         if (options.verifySha256()) {
             parameter(url, "verify", "sha256");
         }
-        return request(url, headers(options.timeout()));
+        return request(url, headers(options.timeout()).add(BytesHeader.NAME, BytesHeader.of(options.storedBytes())));
     }
 
     GatewayRequest read(String what, HttpUrl url) {

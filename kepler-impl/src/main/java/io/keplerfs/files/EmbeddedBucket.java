@@ -26,7 +26,6 @@ import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.Demand;
-import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.work.Batches;
@@ -91,7 +90,7 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
         return async.write(demand, options.version(), (version, patience) -> {
             check(key, options);
             PutOptions left = options.withTimeout(demand.timeLeft(services.loop, begunNanos));
-            return services.writer.putInline(name, key, new Manifest.Inline(content), left, version, patience);
+            return services.writer.putSmall(name, key, content, left, version, patience);
         });
     }
 
@@ -165,7 +164,14 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
         return async.read(Demand.of(Demand.Kind.GET, options.timeout()).named("get", name, key), () -> {
             NameRules.checkFile(name, key);
-            return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, async, options)
+            return new FileGet(
+                            services.buckets,
+                            services.versions,
+                            services.chunks,
+                            services.partLists,
+                            services.encryption,
+                            async,
+                            options)
                     .run(name, key, Optional.empty());
         });
     }
@@ -174,7 +180,14 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
         return async.read(Demand.of(Demand.Kind.HEAD, options.timeout()).named("get", name, key), () -> {
             NameRules.checkFile(name, key);
-            return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, async, options)
+            return new FileGet(
+                            services.buckets,
+                            services.versions,
+                            services.chunks,
+                            services.partLists,
+                            services.encryption,
+                            async,
+                            options)
                     .head(name, key);
         });
     }

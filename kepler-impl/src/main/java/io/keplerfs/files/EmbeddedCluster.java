@@ -26,6 +26,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.async.Futures;
@@ -288,7 +289,7 @@ public final class EmbeddedCluster
                 Demand.EXEMPT,
                 () -> forGateway()
                         .bucket(bucket)
-                        .snapshotAsync(key, GetOptions.defaults())
+                        .snapshotAsync(key, GetOptions.defaults().withStoredBytes())
                         .thenCompose(file -> ((EmbeddedFileSnapshot) file).chunks(from, limit)));
     }
 
@@ -325,6 +326,11 @@ public final class EmbeddedCluster
     @Override
     public Quotas quotas() {
         return new EmbeddedQuotas(services, calls.ordinary());
+    }
+
+    @Override
+    public DataKeys dataKeys() {
+        return new EmbeddedDataKeys(node, forGateway(), calls.ordinary());
     }
 
     /** Completes with the metrics of usage and quotas, within two seconds. */

@@ -52,17 +52,17 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
                 Demand.of(Demand.Kind.GET, options.timeout()),
                 () -> requireBucketOf(key, options.timeout())
                         .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()))
-                        .thenApply(record -> {
+                        .thenCompose(record -> {
                             FileInfo info =
                                     record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
-                            return new EmbeddedFileSnapshot(
+                            return services.encryption.open(new EmbeddedFileSnapshot(
                                     services.chunks,
                                     services.partLists,
                                     info,
                                     record.manifest(),
                                     options,
                                     calls,
-                                    find::get);
+                                    find::get));
                         }));
     }
 

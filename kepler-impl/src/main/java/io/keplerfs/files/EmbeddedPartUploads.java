@@ -38,8 +38,11 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
                             .thenCompose(holds -> services.quotas.checkEarly(
                                     register, layout.map(PartLayout::sizeBytes).orElse(0L), options))
                             .thenCompose(fits -> services.uploads.nextId())
-                            .thenCompose(
-                                    id -> services.partUploads.create(register.bucket(), key, id, layout, options)))
+                            .thenCompose(id -> services.buckets
+                                    .requireSpace(register.bucket(), options.timeout())
+                                    .thenCompose(record -> services.encryption.forUpload(bucket, record, options))
+                                    .thenCompose(noted ->
+                                            services.partUploads.create(register.bucket(), key, id, layout, noted))))
                     .thenApply(name -> get(key, name.id()));
         });
     }

@@ -16,6 +16,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.HistoryEdit;
@@ -44,7 +45,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         implements Versions, Waiting.Direct<Versions> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
-    /** Without this note, nobody can read an object that the S3 endpoint has encrypted. */
+    /** Without this note, nobody can read an encrypted file. */
     private static final String CONTENT_KEY = S3Notes.ENCRYPTION;
 
     @Override
@@ -90,7 +91,14 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
         return calls.read(Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key), () -> {
             NameRules.checkFile(bucket, key);
-            return new FileGet(services.buckets, services.versions, services.chunks, services.partLists, calls, options)
+            return new FileGet(
+                            services.buckets,
+                            services.versions,
+                            services.chunks,
+                            services.partLists,
+                            services.encryption,
+                            calls,
+                            options)
                     .run(bucket, key, Optional.of(version));
         });
     }
@@ -161,6 +169,16 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
+        return replaceNotes(seen, notes, overrideHold, false);
+    }
+
+    /** Stores the same data key under another wrapping key. */
+    CompletableFuture<FileInfo> rewrap(FileInfo seen, FileKey key) {
+        return replaceNotes(seen, key.addTo(seen.notes()), false, true);
+    }
+
+    private CompletableFuture<FileInfo> replaceNotes(
+            FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps) {
         return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, patience) -> {
             NameRules.checkFile(bucket, seen.key());
             NameRules.checkNotes(notes);
@@ -168,15 +186,16 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                     .require(bucket, TIMEOUT)
                     .thenCompose(record -> {
                         RegisterKey key = record.registerOf(bucket, seen.key());
-                        Annotation edit =
-                                new Annotation(record, new Holds(services.loop, key), seen, notes, overrideHold);
+                        Annotation edit = new Annotation(
+                                record, new Holds(services.loop, key), seen, notes, overrideHold, rewraps);
                         return services.historyWriter.commitInTurn(key, write, edit, Terms.quorum(patience, TIMEOUT));
                     })
                     .thenApply(done -> seen.withNotes(notes));
         });
     }
 
-    private record Annotation(BucketRecord bucket, Holds holds, FileInfo seen, Notes notes, boolean overrideHold)
+    private record Annotation(
+            BucketRecord bucket, Holds holds, FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps)
             implements HistoryEdit {
         @Override
         public List<VersionId> targets(History history) {
@@ -198,10 +217,18 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                             !found.isMarker() && found.manifest().notes().equals(seen.notes()))
                     .orElseThrow(() -> ManifestCommitter.refusal(
                             holds.key(), "version " + seen.version() + " is gone, or has other notes by now", current));
-            if (!Objects.equals(
-                    seen.notes().pairs().get(CONTENT_KEY), notes.pairs().get(CONTENT_KEY))) {
+            if (!rewraps
+                    && !Objects.equals(
+                            seen.notes().pairs().get(CONTENT_KEY), notes.pairs().get(CONTENT_KEY))) {
                 throw new InvalidRequestException("the note " + CONTENT_KEY
                         + " has the key of the content, so it cannot change. Keep the notes that you do not know");
+            }
+            if (seen.isEncrypted()
+                    && seen.notes().pairs().containsKey(S3Notes.MULTIPART)
+                            != notes.pairs().containsKey(S3Notes.MULTIPART)) {
+                throw new InvalidRequestException(
+                        "the note " + S3Notes.MULTIPART
+                                + " tells how the content is encrypted, so it cannot change. Keep the notes that you do not know");
             }
             holds.checkChange(version, notes.hold(), overrideHold);
             return notes.equals(seen.notes()) ? history : history.replace(version, List.of(version.withNotes(notes)));

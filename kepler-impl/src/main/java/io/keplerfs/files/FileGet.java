@@ -7,6 +7,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
@@ -25,6 +26,7 @@ record FileGet(
         CurrentVersionReader versions,
         ChunkReader chunks,
         PartLists partLists,
+        FileEncryption encryption,
         AsyncCalls async,
         GetOptions options) {
 
@@ -39,7 +41,8 @@ record FileGet(
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> readVersion(register, name)
                         .thenCompose(found -> requireFile(register, name, found))
-                        .thenApply(version -> openSnapshot(register, version)));
+                        .thenApply(version -> openSnapshot(register, version)))
+                .thenCompose(encryption::open);
     }
 
     /** Describes the current version. No owner sends its content. */
@@ -65,7 +68,7 @@ record FileGet(
                         + (options.consistency() == Consistency.LOCAL ? " as far as this node knows" : ""))));
     }
 
-    private FileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
+    private EmbeddedFileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
         Supplier<CompletableFuture<?>> recheck = () -> versions.requireKept(register, version.id(), options.timeout());
         return new EmbeddedFileSnapshot(
                 chunks, partLists, version.info(register), version.manifest(), options, async, recheck);

@@ -11,6 +11,7 @@ import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteForwarder;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.context.AsyncCalls;
@@ -66,6 +67,7 @@ public final class FileServices {
     final RegisterReader registerReader;
     final ChunkReader chunks;
     final PartLists partLists;
+    final FileEncryption encryption;
     public final CurrentVersionReader versions;
     public final BucketCatalog buckets;
     final ManifestCommitter committer;
@@ -99,6 +101,7 @@ public final class FileServices {
         registerReader = node.registerReader();
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
+        encryption = new FileEncryption(node.wrappingKeys(), views::level);
 
         ManifestCatchUp catchUp =
                 new ManifestCatchUp(views, registerReader, node.queue(), node.chunkHandoff(), node.loop());
@@ -140,8 +143,8 @@ public final class FileServices {
                 limits.smallBytes(),
                 limits.mediumBytes(),
                 bucket -> buckets.known(bucket).keepsVersions());
-        writer = new FileWriter(loop, inline, registers, versions, room, chunkedPut, files, quotas);
-        joiner = new FileJoiner(node, versions, buckets, writer);
+        writer = new FileWriter(loop, inline, registers, versions, room, chunkedPut, files, quotas, encryption);
+        joiner = new FileJoiner(node, versions, buckets, writer, partLists);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
         parts = new Parts(loop, registerReader, partUploads, writer, joiner, lister);

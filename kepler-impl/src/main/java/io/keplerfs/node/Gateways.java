@@ -104,6 +104,7 @@ public final class Gateways {
                                 access.authenticator(),
                                 gateway.clusterMillis(),
                                 random,
+                                parts.environment().wrappingKeys(),
                                 access.settings().auditWrites())
                         .listen()
                 : 0;

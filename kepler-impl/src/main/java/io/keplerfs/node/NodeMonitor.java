@@ -158,7 +158,7 @@ final class NodeMonitor implements ClusterMonitor {
     @Override
     public CompletableFuture<FileCopies> copies(String bucket, String key, long from, int limit) {
         return cluster.bucket(bucket)
-                .snapshotAsync(key, GetOptions.defaults())
+                .snapshotAsync(key, GetOptions.defaults().withStoredBytes())
                 .thenCompose(file -> ((EmbeddedFileSnapshot) file)
                         .chunks(from, limit)
                         .thenCompose(chunks -> askOwners(file.info(), chunks)));

@@ -4,6 +4,7 @@ import io.keplerfs.KeplerEvent;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.AcceptorServer;
@@ -129,6 +130,7 @@ public final class NodeParts {
      * @param calls running calls of the application
      * @param links signs the links of the application
      * @param callbacks executor that completes the futures of the application
+     * @param wrappingKeys keys of encrypted files
      */
     public record Environment(
             Loop loop,
@@ -142,7 +144,8 @@ public final class NodeParts {
             NodeContext.Limits limits,
             ApplicationCalls calls,
             SignedLink.Signer links,
-            Executor callbacks) {}
+            Executor callbacks,
+            WrappingKeys wrappingKeys) {}
 
     /**
      * Options of the operator.
@@ -308,7 +311,8 @@ public final class NodeParts {
                 replication.handoff(),
                 queue,
                 environment.workers(),
-                environment.limits());
+                environment.limits(),
+                environment.wrappingKeys());
         EmbeddedCluster files =
                 new EmbeddedCluster(node, environment.clock(), admin, environment.calls(), environment.callbacks());
         new ChunkServer(rpc, store, files.uploadRetention()).start();

@@ -259,6 +259,7 @@ final class NodeStartup {
 
     /** Parts close in the opposite order. See {@link ApplicationCalls} for the reasons of this order. */
     private Opened open() throws IOException {
+        KeyReload keys = KeyReload.load(options, random);
         NodeContext.Workers workers = resources.workers();
         CallbackExecutor callbacks = closeStack.add(new CallbackExecutor(
                 threads.forApplication("callback"), options.callbackExecutor(), NodeResources.WORKERS_TIMEOUT));
@@ -294,7 +295,9 @@ final class NodeStartup {
                 resources.limits(),
                 calls,
                 access,
-                callbacks);
+                callbacks,
+                keys.wrappingKeys());
+        keys.start(loop, workers.blocking());
         return new Opened(environment, secrets, access, storage.backups());
     }
 

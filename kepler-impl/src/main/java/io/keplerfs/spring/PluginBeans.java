@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.ChunkStorage;
+import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
@@ -46,6 +47,9 @@ final class PluginBeans {
                             factory -> builder.openStore(local -> factory.get().open(local)));
             later(ChunkStorage.class).map(Supplier::get).ifPresent(builder::chunkStorage);
         }
+        if (given.encryptionKeys().isEmpty() && given.s3().keyFile().isEmpty()) {
+            later(EncryptionKeyProvider.class).map(Supplier::get).ifPresent(builder::encryptionKeys);
+        }
         if (given.seedProvider().isEmpty()
                 && given.seeds().isEmpty()
                 && builder.build().membership().isEmpty()) {
@@ -57,7 +61,8 @@ final class PluginBeans {
     private <T> Optional<Supplier<T>> later(Class<T> type) {
         int count = names(type).size();
         // Released applications may have several beans of the older SPIs, and have started without any.
-        boolean mayIgnore = type != ChunkStorage.class && type != Store.Factory.class;
+        boolean mayIgnore =
+                type != ChunkStorage.class && type != Store.Factory.class && type != EncryptionKeyProvider.class;
         return count == 0
                         || (count > 1
                                 && mayIgnore
@@ -88,6 +93,8 @@ final class PluginBeans {
                 options.seedProvider(),
                 ChunkStorage.class,
                 options.chunkStorage(),
+                EncryptionKeyProvider.class,
+                options.encryptionKeys(),
                 Store.class,
                 options.storeFactory(),
                 Store.Factory.class,

@@ -157,7 +157,8 @@ class HugeFileTest {
                 node.chunkHandoff(),
                 node.queue(),
                 forgetful,
-                large);
+                large,
+                node.wrappingKeys());
     }
 
     /** Returns the size of the manifest. */

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.replication.Bandwidth;
@@ -17,7 +18,9 @@ import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
@@ -53,7 +56,8 @@ public final class LoneNode {
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
-                        VirtualCluster.WEEK));
+                        VirtualCluster.WEEK),
+                new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
         return new FileServices(node, clock.join(), event -> {}, Set::of);
     }
 }

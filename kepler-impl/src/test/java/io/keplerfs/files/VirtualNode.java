@@ -9,6 +9,7 @@ import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.register.AcceptorServer;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
@@ -58,6 +59,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
@@ -180,7 +182,8 @@ public final class VirtualNode {
                                     : world.ages().upload(),
                             Duration.ofDays(7),
                             VirtualCluster.DAY,
-                            VirtualCluster.WEEK));
+                            VirtualCluster.WEEK),
+                    new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
             antiEntropy = new AntiEntropy(repair, registers);
             cluster = new EmbeddedCluster(
                     parts,

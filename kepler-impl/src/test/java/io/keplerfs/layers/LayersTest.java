@@ -101,6 +101,7 @@ class LayersTest {
         layers.put("base.wire", List.of());
         layers.put("base.net", List.of());
         layers.put("base.s3", List.of("base.wire"));
+        layers.put("base.encryption", List.of("base.async", "base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
         layers.put("base.expiry", List.of("base.async", "base.wire"));
         List<String> base = List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry");
@@ -121,13 +122,13 @@ class LayersTest {
         layers.put("cluster.repair", with(owned, "cluster.replication", "cluster.monitor"));
         layers.put("json", List.of("base.wire"));
         layers.put("access", with(base, "json"));
-        layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access"));
+        layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access", "base.encryption"));
         layers.put("client", with(base, "base.net", "access", "json"));
         // Of the registers, it only reads the time in a cursor.
         layers.put("follow", with(base, "base.net", "json", "client", "lock", "folder", "cluster.register"));
         layers.put("gateway.web", with(base, "cluster.monitor"));
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
-        layers.put("gateway.s3", with(base, "gateway.web", "access"));
+        layers.put("gateway.s3", with(base, "gateway.web", "access", "base.encryption"));
         layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi"));
         return layers;
     }

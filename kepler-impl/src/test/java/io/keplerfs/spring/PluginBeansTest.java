@@ -2,15 +2,19 @@ package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.BucketSettings;
+import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.ChunkStorage;
+import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
@@ -51,6 +56,34 @@ class PluginBeansTest {
             assertThat(options.membership().orElseThrow().get()).isSameAs(context.getBean(Membership.class));
             assertThat(directory).isEmptyDirectory();
         });
+    }
+
+    @Test
+    void aKeyProviderEncryptsTheResourcesOfABucket() {
+        EncryptionKeyProvider keys = () -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES")));
+        byte[] content = {1, 2, 3, 4, 5, 6, 7, 8, 9};
+
+        onTheNetwork()
+                .withBean(Store.class, network::newStore)
+                .withBean(EncryptionKeyProvider.class, () -> keys)
+                .run(context -> {
+                    KeplerNode node = context.getBean(KeplerNode.class);
+                    assertThat(node.awaitReady(Applications.PATIENCE)).isTrue();
+                    node.cluster().createBucket("secret", BucketSettings.DEFAULTS.withEncryption());
+                    KeplerResource resource =
+                            context.getBean(KeplerTemplate.class).resource("secret", "a");
+                    try (OutputStream out = resource.getOutputStream()) {
+                        out.write(content);
+                    }
+
+                    assertThat(resource.contentLength()).isEqualTo(content.length);
+                    assertThat(resource.getInputStream()).hasBinaryContent(content);
+                    assertThat(node.cluster()
+                                    .bucket("secret")
+                                    .open("a", GetOptions.defaults().withStoredBytes())
+                                    .readAllBytes())
+                            .isNotEqualTo(content);
+                });
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.UsageShapes;
+import io.keplerfs.cli.console.Visible;
 import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +79,26 @@ public final class BucketsCommand extends ClientCommand {
     private List<String> toSuspend = new ArrayList<>();
 
     @Option(
+            names = "--encrypt",
+            paramLabel = "BUCKET",
+            converter = Conversions.BucketName.class,
+            description = "Encrypt the new files of this bucket. The nodes need the key in S3_KEY_FILE.")
+    private List<String> toEncrypt = new ArrayList<>();
+
+    @Option(
+            names = "--encryption-key",
+            paramLabel = "NAME",
+            description = "The name of the key for --encrypt. Default: default.")
+    private Optional<String> encryptionKey = Optional.empty();
+
+    @Option(
+            names = "--stop-encrypting",
+            paramLabel = "BUCKET",
+            converter = Conversions.BucketName.class,
+            description = "Store the new files of this bucket as they come. Encrypted files stay readable.")
+    private List<String> toLeavePlain = new ArrayList<>();
+
+    @Option(
             names = "--set-quota",
             paramLabel = "BUCKET",
             converter = Conversions.BucketName.class,
@@ -113,6 +135,12 @@ public final class BucketsCommand extends ClientCommand {
     @Override
     public void check() {
         expiry.check(hasWork());
+        if (encryptionKey.isPresent() && toEncrypt.isEmpty()) {
+            throw new IllegalArgumentException("--encryption-key needs --encrypt BUCKET");
+        } else if (!Collections.disjoint(toEncrypt, toLeavePlain)) {
+            throw new IllegalArgumentException("give --encrypt or --stop-encrypting for a bucket, not both");
+        }
+        Words.named("--encryption-key", () -> encrypted(BucketSettings.DEFAULTS));
         if (toLimit.isEmpty() != quota().isNone()) {
             throw new IllegalArgumentException(
                     toLimit.isEmpty()
@@ -120,6 +148,20 @@ public final class BucketsCommand extends ClientCommand {
                             : "--set-quota needs --max-size, --max-files or both");
         } else if (!Collections.disjoint(toLimit, toFree)) {
             throw new IllegalArgumentException("give --set-quota or --clear-quota for a bucket, not both");
+        }
+    }
+
+    private BucketSettings encrypted(BucketSettings settings) {
+        return encryptionKey.map(settings::withEncryption).orElseGet(settings::withEncryption);
+    }
+
+    private static void setEncryption(
+            KeplerCluster cluster, List<String> names, UnaryOperator<BucketSettings> change, Output output)
+            throws IOException {
+        for (String name : names) {
+            BucketInfo bucket = cluster.changeBucket(name, change);
+            output.changes().add("set the encryption of " + name);
+            output.result(() -> line(bucket, true), () -> JsonShapes.bucket(bucket));
         }
     }
 
@@ -136,6 +178,8 @@ public final class BucketsCommand extends ClientCommand {
         }
         setVersioning(cluster, toKeep, BucketSettings.Versioning.ON, output);
         setVersioning(cluster, toSuspend, BucketSettings.Versioning.SUSPENDED, output);
+        setEncryption(cluster, toEncrypt, this::encrypted, output);
+        setEncryption(cluster, toLeavePlain, BucketSettings::withoutEncryption, output);
         expiry.run(cluster, output);
         for (String name : toLimit) {
             show(ClusterAdmin.of(cluster).quotas().set(name, quota()), output);
@@ -160,7 +204,7 @@ public final class BucketsCommand extends ClientCommand {
     }
 
     private boolean hasWork() {
-        return !Stream.of(toCreate, toKeep, toSuspend, toLimit, toFree, toCount, toDelete)
+        return !Stream.of(toEncrypt, toLeavePlain, toCreate, toKeep, toSuspend, toLimit, toFree, toCount, toDelete)
                 .allMatch(List::isEmpty);
     }
 
@@ -218,6 +262,10 @@ public final class BucketsCommand extends ClientCommand {
         BucketSettings.Versioning versioning = bucket.settings().versioning();
         String remark =
                 versioning == BucketSettings.Versioning.OFF ? "" : "  versioning " + JsonShapes.word(versioning);
+        remark += bucket.settings()
+                .encryptionKey()
+                .map(key -> "  encrypted with key " + Visible.name(key))
+                .orElse("");
         return detailed ? String.format("%-24s  %s%s", bucket.createdAt(), bucket.name(), remark) : bucket.name();
     }
 

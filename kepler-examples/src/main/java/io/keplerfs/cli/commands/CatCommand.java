@@ -59,6 +59,9 @@ public final class CatCommand extends ClientCommand {
     @Option(names = "--version", paramLabel = "ID", description = "An older version, as 'kepler versions' shows it.")
     private Optional<VersionId> version = Optional.empty();
 
+    @Option(names = "--stored-bytes", description = "Write the cipher text of an encrypted file, which needs no key.")
+    private boolean storedBytes;
+
     @Option(names = "--consistency", paramLabel = "LEVEL", description = "quorum (default) or local.")
     private Consistency consistency = Consistency.QUORUM;
 
@@ -86,7 +89,8 @@ public final class CatCommand extends ClientCommand {
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
         RangeText part = part();
-        GetOptions options = GetOptions.defaults().withConsistency(consistency);
+        GetOptions plain = GetOptions.defaults().withConsistency(consistency);
+        GetOptions options = storedBytes ? plain.withStoredBytes() : plain;
         for (FilePath path : files) {
             Bucket bucket = cluster.bucket(path.bucket());
             FileSnapshot file = version.isPresent()

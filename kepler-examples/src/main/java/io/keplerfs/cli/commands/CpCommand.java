@@ -144,7 +144,7 @@ public class CpCommand extends ClientCommand {
         Bucket bucket = cluster.bucket(from.bucket());
         if (version.isPresent()) {
             return bucket.versions()
-                    .snapshot(from.key(), version.get(), GetOptions.defaults())
+                    .snapshot(from.key(), version.get(), GetOptions.defaults().withStoredBytes())
                     .info();
         }
         try {

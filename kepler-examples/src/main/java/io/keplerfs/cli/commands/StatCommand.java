@@ -50,7 +50,9 @@ public final class StatCommand extends ClientCommand {
         GetOptions options = GetOptions.defaults().withConsistency(consistency);
         Bucket bucket = cluster.bucket(path.bucket());
         FileInfo file = version.isPresent()
-                ? bucket.versions().snapshot(path.key(), version.get(), options).info()
+                ? bucket.versions()
+                        .snapshot(path.key(), version.get(), options.withStoredBytes())
+                        .info()
                 : bucket.head(path.key(), options);
         List<Member> owners = ClusterAdmin.of(cluster).manifestOwners(path.bucket(), path.key());
         output.result(() -> text(file, owners), () -> asJson(file, owners));

@@ -106,6 +106,7 @@ public final class JsonShapes {
         if (!rules.isEmpty()) {
             object.add("expiry", rules);
         }
+        bucket.settings().encryptionKey().ifPresent(key -> object.addProperty("encryptionKey", key));
         return object;
     }
 

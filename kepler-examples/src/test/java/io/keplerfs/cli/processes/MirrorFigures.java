@@ -7,6 +7,7 @@ import com.google.common.io.ByteSource;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.keplerfs.Bucket;
+import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
@@ -269,7 +270,8 @@ class MirrorFigures {
             assertThat(bucket.list("")).hasSize(FILES);
             eachFile(FILES, file -> {
                 ByteSource written = source(() -> new SeededStream(file, sizeOf(file)));
-                ByteSource stored = source(() -> bucket.open(keyOf(file)));
+                ByteSource stored = source(
+                        () -> bucket.open(keyOf(file), GetOptions.defaults().withStoredBytes()));
                 assertThat(stored.contentEquals(written)).as(keyOf(file)).isEqualTo(!isEncrypted(file));
                 if (isEncrypted(file)) {
                     ByteSource decrypted = source(

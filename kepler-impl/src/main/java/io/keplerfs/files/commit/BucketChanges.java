@@ -221,6 +221,9 @@ public final class BucketChanges {
                 && (seen.settings().versioning() != Versioning.ON
                         || seen.settings().holds() != settings.holds()
                         || settings.equals(seen.settings()));
+        // No node may store a file in the clear after this call has returned.
+        boolean beginsToEncrypt = seen.settings().encryptionKey().isEmpty()
+                && settings.encryptionKey().isPresent();
         Supplier<CompletableFuture<RegisterValue>> replaceInTurn = () -> requireAsSeen(seen)
                 .thenCompose(same -> commit(
                                 name,
@@ -237,7 +240,7 @@ public final class BucketChanges {
                         low -> new InvalidRequestException(String.valueOf(low.getMessage()), low)))
                 .thenCompose(allowed -> turns.take(
                         BucketRecord.registerOf(name), TIMEOUT, replaceInTurn, value -> completedFuture(null)))
-                .thenCompose(value -> announce(name, value, waitsForAll))
+                .thenCompose(value -> announce(name, value, waitsForAll || beginsToEncrypt))
                 .thenCompose(value -> describe(name, value));
     }
 

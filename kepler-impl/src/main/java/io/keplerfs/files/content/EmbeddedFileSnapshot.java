@@ -66,10 +66,12 @@ public record EmbeddedFileSnapshot(
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return calls.ordinary()
-                .read(
-                        Demand.of(Demand.Kind.CONTENT, options.timeout()),
-                        () -> partLists.of(manifest, pin(), info.modifiedAt(), options.timeout()));
+        return calls.ordinary().read(Demand.of(Demand.Kind.CONTENT, options.timeout()), this::partsInTurn);
+    }
+
+    /** For a call that has its turn already. */
+    CompletableFuture<List<PartInfo>> partsInTurn() {
+        return partLists.of(manifest, pin(), info.modifiedAt(), options.timeout());
     }
 
     /** The ids of its chunks from this index on, in their order. Fails like {@link #stream}. */

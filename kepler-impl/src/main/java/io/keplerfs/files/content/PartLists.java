@@ -54,7 +54,7 @@ public final class PartLists {
     }
 
     /** Reads no data chunk. Fails like the read of a chunk. */
-    CompletableFuture<List<PartInfo>> of(Manifest manifest, Pin pin, Instant modifiedAt, Duration timeout) {
+    public CompletableFuture<List<PartInfo>> of(Manifest manifest, Pin pin, Instant modifiedAt, Duration timeout) {
         if (!(manifest.content() instanceof Manifest.JoinedTree tree)) {
             return completedFuture(
                     manifest.content() instanceof Manifest.Joined joined

@@ -1,6 +1,7 @@
 package io.keplerfs.files.context;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ChunkWriter;
@@ -36,7 +37,8 @@ public record NodeContext(
         ChunkHandoff chunkHandoff,
         ReplicationQueue queue,
         Workers workers,
-        Limits limits) {
+        Limits limits,
+        WrappingKeys wrappingKeys) {
 
     /**
      * Threads for work that takes long.

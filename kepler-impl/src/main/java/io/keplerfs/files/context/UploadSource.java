@@ -11,6 +11,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A read fails with what the stream throws, or as unavailable after the node was closed or the caller was interrupted.
  */
 public final class UploadSource {
+
+    /** Small enough to stay in the cache of a processor. */
+    private static final int ENCRYPTED_BYTES = 16 << 10;
 
     private final String file;
     private final InputStream in;
@@ -69,6 +73,7 @@ public final class UploadSource {
     private volatile long readBytes;
 
     private @Nullable Hasher sha256;
+    private @Nullable Keystream keystream;
     private LongFunction<CompletableFuture<?>> chunkCheck = bytes -> CompletableFuture.completedFuture(null);
 
     /**
@@ -128,6 +133,11 @@ public final class UploadSource {
         return () -> hasher.hash().toString();
     }
 
+    /** Encrypts what {@link #fill} takes, before it gets into a buffer or a file. Call it before the first fill. */
+    public void encryptWith(Keystream cipher) {
+        keystream = cipher;
+    }
+
     /** @param check gets the number of bytes that were read so far. If it fails, so does the {@link #fill} */
     public void checkBeforeEachChunk(LongFunction<CompletableFuture<?>> check) {
         chunkCheck = check;
@@ -168,13 +178,25 @@ public final class UploadSource {
     }
 
     private CompletableFuture<@Nullable ByteBuffer> readInto(IncomingChunk chunk, int bytes) {
-        return new Read<@Nullable ByteBuffer>(bytes, chunk, read -> {
+        return new Read<@Nullable ByteBuffer>(bytes, keystream == null ? chunk : encrypting(keystream, chunk), read -> {
                     if (read > 0) {
                         progress.onProgress(readBytes, -1);
                     }
                     return chunk.take();
                 })
                 .start();
+    }
+
+    /** It leaves the arrays of the stream as they are, because they may be the application's. */
+    private static Target encrypting(Keystream cipher, Target chunk) {
+        byte[] encrypted = new byte[ENCRYPTED_BYTES];
+        return (bytes, offset, length) -> {
+            for (int done = 0; done < length; done += encrypted.length) {
+                int count = Math.min(encrypted.length, length - done);
+                cipher.apply(bytes, offset + done, count, encrypted, 0);
+                chunk.add(encrypted, 0, count);
+            }
+        };
     }
 
     /** Takes bytes of the stream. */

@@ -1,5 +1,6 @@
 package io.keplerfs.files.format;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -10,6 +11,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.S3Notes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
@@ -231,8 +233,12 @@ public record BucketRecord(
         return BYTES_PER_PAIR + note.getKey().length() + note.getValue().length();
     }
 
+    /** Keeps only the note that every put needs: how the bucket encrypts. */
     public BucketRecord withoutNotes() {
-        return with(new BucketSettings(settings.versioning(), settings.holds(), Map.of()))
+        return with(new BucketSettings(
+                        settings.versioning(),
+                        settings.holds(),
+                        Map.copyOf(Maps.filterKeys(settings.notes(), S3Notes.ENCRYPTION::equals))))
                 .closing(isClosing);
     }
 

@@ -87,7 +87,19 @@ public record ChunkedPut(
             BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> chunker,
             CommitGate gate,
             Patience patience) {
-        return findTarget(bucket, key, options, patience)
+        return committer
+                .findRegister(bucket, key, options.durability(), options.timeout())
+                .thenCompose(register -> run(register, options, chunker, gate, patience));
+    }
+
+    /** For a caller that has found the bucket. */
+    CompletableFuture<FileInfo> run(
+            RegisterKey register,
+            PutOptions options,
+            BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> chunker,
+            CommitGate gate,
+            Patience patience) {
+        return findTarget(register, options, patience)
                 .thenCompose(target -> uploads.begin(target.register(), options)
                         .thenCompose(commit -> completedFuture(commit.upload())
                                 .thenCompose(upload -> chunker.apply(target.register(), upload))
@@ -102,12 +114,10 @@ public record ChunkedPut(
         return upload.store(source, patience);
     }
 
-    private CompletableFuture<Target> findTarget(String bucket, String key, PutOptions options, Patience patience) {
-        return committer
-                .findRegister(bucket, key, options.durability(), options.timeout())
-                .thenCompose(register -> checkConditionEarly(register, options)
-                        .thenCompose(holds -> registers.chosenOrNewVersion(options.version()))
-                        .thenApply(version -> new Target(register, version, options, patience)));
+    private CompletableFuture<Target> findTarget(RegisterKey register, PutOptions options, Patience patience) {
+        return checkConditionEarly(register, options)
+                .thenCompose(holds -> registers.chosenOrNewVersion(options.version()))
+                .thenApply(version -> new Target(register, version, options, patience));
     }
 
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */

@@ -55,7 +55,7 @@ public record FileCommitter(
         return findBucket(bucket, durability, timeout).thenApply(record -> record.registerOf(bucket, key));
     }
 
-    private CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
+    CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
         return durability == Durability.FAST ? bucketForFast(bucket, timeout) : buckets.require(bucket, timeout);
     }
 

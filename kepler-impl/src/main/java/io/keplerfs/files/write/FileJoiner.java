@@ -7,7 +7,6 @@ import io.keplerfs.CopyAccess;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
@@ -18,9 +17,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
-import io.keplerfs.files.content.FileRangeReader;
+import io.keplerfs.files.content.FileEncryption;
+import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ManifestCommitter;
@@ -52,14 +53,21 @@ public final class FileJoiner {
     private final CurrentVersionReader versions;
     private final BucketCatalog buckets;
     private final FileWriter writer;
+    private final PieceReader reader;
     private final AsyncSemaphore turns =
             new AsyncSemaphore(MOST_RUNNING, "this node joins " + MOST_RUNNING + " files already");
 
-    public FileJoiner(NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, FileWriter writer) {
+    public FileJoiner(
+            NodeContext node,
+            CurrentVersionReader versions,
+            BucketCatalog buckets,
+            FileWriter writer,
+            PartLists partLists) {
         this.node = node;
         this.versions = versions;
         this.buckets = buckets;
         this.writer = writer;
+        this.reader = new PieceReader(node, versions, partLists, writer.encryption());
     }
 
     public static void refuseFast(PutOptions options) throws InvalidRequestException {
@@ -109,62 +117,73 @@ public final class FileJoiner {
     /** Gathers the bytes of the first pieces as long as they fit into a manifest. Only a larger file needs an upload. */
     private CompletableFuture<FileInfo> joinAll(
             String bucket, String key, List<Piece> pieces, PutOptions options, Patience patience) {
-        Sources sources = new Sources(pieces, options.timeout());
+        Sources sources = new Sources(pieces, options);
         // The record of the bucket tells how much fits.
         return buckets.require(bucket, options.timeout())
-                .thenCompose(known -> sources.gather(bucket, options))
-                .thenCompose(tooLarge -> tooLarge.isEmpty()
-                        ? putInline(bucket, key, new Manifest.Inline(sources.gathered.toByteArray()), options, patience)
-                        : write(
-                                bucket,
-                                key,
-                                options,
-                                join -> sources.addAll(join, tooLarge.get()),
-                                CommitGate.OPEN,
-                                patience));
+                .thenCompose(known -> writer.encryption().forNew(bucket, known, options))
+                .thenCompose(target -> sources.gather(bucket)
+                        .thenCompose(tooLarge -> tooLarge.isEmpty()
+                                ? putInline(
+                                        bucket,
+                                        key,
+                                        new Manifest.Inline(target.encrypt(sources.gathered.toByteArray())),
+                                        target.options(),
+                                        patience)
+                                : write(
+                                        bucket,
+                                        key,
+                                        target.options(),
+                                        join -> sources.addAll(
+                                                recoding(join, target.keystream(), options), tooLarge.get()),
+                                        CommitGate.OPEN,
+                                        patience)));
+    }
+
+    Recoding recoding(Join join, Optional<Keystream> target, PutOptions given) {
+        return new Recoding(reader, join, target, given);
     }
 
     /** Finds the pieces of one join, one after the other. */
     private final class Sources {
         private final List<Piece> pieces;
-        private final Duration timeout;
+        private final PutOptions options;
         private final ByteArrayOutputStream gathered = new ByteArrayOutputStream();
         /** All pieces of one file that name no version must be of the same one. */
         private final Map<RegisterKey, VersionId> seen = new HashMap<>();
 
         private int found;
 
-        Sources(List<Piece> pieces, Duration timeout) {
+        Sources(List<Piece> pieces, PutOptions options) {
             this.pieces = pieces;
-            this.timeout = timeout;
+            this.options = options;
         }
 
         /** Completes with the first piece that needs chunks, or empty if all are gathered. */
-        CompletableFuture<Optional<StoredRange>> gather(String bucket, PutOptions options) {
+        CompletableFuture<Optional<StoredRange>> gather(String bucket) {
             if (found == pieces.size()) {
                 return completedFuture(Optional.empty());
             }
             return next().thenCompose(source -> staysInline(bucket, gathered.size(), source, options)
-                    ? bytesOf(source, timeout)
+                    ? reader.content(source, options)
                             .thenAccept(gathered::writeBytes)
-                            .thenComposeAsync(added -> gather(bucket, options), node.loop()::execute)
+                            .thenComposeAsync(added -> gather(bucket), node.loop()::execute)
                     : completedFuture(Optional.of(source)));
         }
 
         /** Adds what is gathered, the piece that did not fit, and those after it. */
-        CompletableFuture<Manifest> addAll(Join join, StoredRange last) {
+        CompletableFuture<Manifest> addAll(Recoding join, StoredRange last) {
             return join.addLoose(gathered.toByteArray())
-                    .thenCompose(added -> join.add(found, "", last))
+                    .thenCompose(added -> join.add(found, last))
                     .thenCompose(added -> node.loop()
                             .forEach(
                                     pieces.subList(found, pieces.size()),
-                                    piece -> next().thenCompose(source -> join.add(found, "", source))))
-                    .thenCompose(added -> join.finish());
+                                    piece -> next().thenCompose(source -> join.add(found, source))))
+                    .thenCompose(added -> join.join().finish());
         }
 
         private CompletableFuture<StoredRange> next() {
             Piece piece = pieces.get(found++);
-            return find(piece, timeout).thenCompose(source -> {
+            return find(piece, options.timeout()).thenCompose(source -> {
                 VersionId wanted = piece.version().isPresent()
                         ? source.version()
                         : seen.computeIfAbsent(source.register(), unseen -> source.version());
@@ -181,21 +200,6 @@ public final class FileJoiner {
         return !source.isShared() && writer.inline().fits(bucket, bytesBefore + source.length(), options);
     }
 
-    /** Reads a range that fits into a manifest. */
-    private CompletableFuture<byte[]> bytesOf(StoredRange source, Duration timeout) {
-        return source.manifest().content() instanceof Manifest.Inline inline
-                ? source.bytesOf(inline)
-                : new FileRangeReader(
-                                node.chunkReader(),
-                                source.manifest(),
-                                source.pin(),
-                                GetOptions.defaults().withTimeout(timeout),
-                                () -> versions.requireKept(source.register(), source.version(), timeout),
-                                source.offset(),
-                                source.end())
-                        .readAll();
-    }
-
     private CompletableFuture<FileInfo> putInline(
             String bucket, String key, Manifest.Inline content, PutOptions options, Patience patience) {
         return writer.putInline(bucket, key, content, options, options.version().orElseThrow(), patience);
@@ -208,15 +212,42 @@ public final class FileJoiner {
         } catch (InvalidRequestException tooLong) {
             return failedFuture(tooLong);
         }
-        if (source.manifest().content() instanceof Manifest.Inline inline) {
+        return buckets.require(bucket, options.timeout()).thenCompose(target -> {
+            if (source.isWhole() && PieceReader.needsDecryption(source, options)) {
+                PutOptions shared =
+                        writer.encryption().forCopy(source.manifest().notes(), target, options);
+                return copy(bucket, key, source, shared, new FileEncryption.Write(shared, Optional.empty()), patience);
+            }
+            return writer.encryption()
+                    .forNew(bucket, target, options)
+                    .thenCompose(anew -> copy(bucket, key, source, options, anew, patience));
+        });
+    }
+
+    private CompletableFuture<FileInfo> copy(
+            String bucket,
+            String key,
+            StoredRange source,
+            PutOptions given,
+            FileEncryption.Write target,
+            Patience patience) {
+        PutOptions options = target.options();
+        if (source.manifest().content() instanceof Manifest.Inline inline
+                && target.key().isEmpty()
+                && !PieceReader.needsDecryption(source, given)) {
             return source.copyOf(inline).thenCompose(content -> putInline(bucket, key, content, options, patience));
         }
-        return buckets.require(bucket, options.timeout())
-                .thenCompose(known -> staysInline(bucket, 0, source, options)
-                        ? bytesOf(source, options.timeout())
-                                .thenCompose(
-                                        bytes -> putInline(bucket, key, new Manifest.Inline(bytes), options, patience))
-                        : write(bucket, key, options, join -> join.copy(source), CommitGate.OPEN, patience));
+        return staysInline(bucket, 0, source, options)
+                ? reader.content(source, given)
+                        .thenCompose(bytes ->
+                                putInline(bucket, key, new Manifest.Inline(target.encrypt(bytes)), options, patience))
+                : write(
+                        bucket,
+                        key,
+                        options,
+                        join -> recoding(join, target.keystream(), given).copy(source),
+                        CommitGate.OPEN,
+                        patience);
     }
 
     /** The copy of a whole file takes over its description, with those grants that count for the original. */

@@ -11,6 +11,7 @@ import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
@@ -35,7 +36,8 @@ public record FileWriter(
         RoomCheck room,
         ChunkedPut chunkedPut,
         FileCommitter committer,
-        QuotaGuard quotas) {
+        QuotaGuard quotas,
+        FileEncryption encryption) {
     /** Puts a file of unknown length. The bytes of a small file become part of its manifest, others are stored in chunks. */
     public CompletableFuture<FileInfo> put(
             String bucket, String key, UploadSource source, PutOptions asked, Patience patience) {
@@ -45,16 +47,27 @@ public record FileWriter(
                 .requireBucketFromBefore(begunNanos, bucket, asked)
                 .thenCompose(same -> CommitGate.of(source).pass(version, manifest));
         Function<Optional<byte[]>, CompletableFuture<FileInfo>> store = whole -> whole.isEmpty()
-                ? chunkedPut.run(
-                        bucket,
-                        key,
-                        options,
-                        (register, upload) -> chunkedPut.store(register, upload, source, patience),
-                        gate,
-                        patience)
+                ? putChunks(bucket, key, source, options, gate, patience)
                 : ChunkedPut.withLastNotes(asked)
                         .thenCompose(noted -> putWhole(bucket, key, whole.get(), begunNanos, source, noted, patience));
         return source.readInTurn(loop, options, () -> inline.read(bucket, source, options, store));
+    }
+
+    private CompletableFuture<FileInfo> putChunks(
+            String bucket, String key, UploadSource source, PutOptions options, CommitGate gate, Patience patience) {
+        return committer
+                .findBucket(bucket, options.durability(), options.timeout())
+                .thenCompose(record -> encryption
+                        .forNew(bucket, record, options)
+                        .thenCompose(write -> {
+                            write.keystream().ifPresent(source::encryptWith);
+                            return chunkedPut.run(
+                                    record.registerOf(bucket, key),
+                                    write.options(),
+                                    (register, upload) -> chunkedPut.store(register, upload, source, patience),
+                                    gate,
+                                    patience);
+                        }));
     }
 
     /** Puts content that fits into its manifest. It is copied only in its turn, but before an interrupted caller could change what is written. */
@@ -69,37 +82,57 @@ public record FileWriter(
         Demand demand = Demand.put(bucket, key, content.length, options);
         long arrivedNanos = loop.nanoTime();
         return source.commitInTurn(loop, demand, () -> {
-            Manifest.Inline copy = new Manifest.Inline(content.clone());
+            byte[] copy = content.clone();
             PutOptions left = options.withTimeout(demand.timeLeft(loop, arrivedNanos));
             return committer
                     .requireBucketFromBefore(begunNanos, bucket, left)
                     .thenCompose(same -> registers.chosenOrNewVersion(options.version()))
                     .thenCompose(source::beginCommit)
-                    .thenCompose(version -> putInline(bucket, key, copy, left, version, patience));
+                    .thenCompose(version -> putSmall(bucket, key, copy, left, version, patience));
         });
     }
 
     /** Puts a small file, which is stored within its manifest. */
-    public CompletableFuture<FileInfo> putInline(
+    public CompletableFuture<FileInfo> putSmall(
+            String bucket, String key, byte[] content, PutOptions options, VersionId version, Patience patience) {
+        return committer
+                .findBucket(bucket, options.durability(), options.timeout())
+                .thenCompose(record -> encryption
+                        .forNew(bucket, record, options)
+                        .thenCompose(write -> putStored(
+                                record.registerOf(bucket, key),
+                                new Manifest.Inline(write.encrypt(content)),
+                                write.options(),
+                                version,
+                                patience)));
+    }
+
+    /** Puts the stored bytes of a small file. */
+    CompletableFuture<FileInfo> putInline(
             String bucket,
             String key,
             Manifest.Inline content,
-            PutOptions asked,
+            PutOptions options,
             VersionId version,
             Patience patience) {
-        PutOptions options = possibleHere(asked);
         return committer
-                .findRegister(bucket, key, asked.durability(), options.timeout())
-                .thenCompose(register -> room.require(register, content.sizeBytes(), options)
-                        .thenCompose(enough -> inline.inTurn(
-                                loop,
+                .findRegister(bucket, key, options.durability(), options.timeout())
+                .thenCompose(register -> putStored(register, content, options, version, patience));
+    }
+
+    private CompletableFuture<FileInfo> putStored(
+            RegisterKey register, Manifest.Inline content, PutOptions asked, VersionId version, Patience patience) {
+        PutOptions options = possibleHere(asked);
+        return room.require(register, content.sizeBytes(), options)
+                .thenCompose(enough -> inline.inTurn(
+                        loop,
+                        content.sizeBytes(),
+                        options.timeout(),
+                        () -> quotas.commit(
+                                register,
                                 content.sizeBytes(),
-                                options.timeout(),
-                                () -> quotas.commit(
-                                        register,
-                                        content.sizeBytes(),
-                                        options,
-                                        () -> putInline(register, content, options, version, patience)))));
+                                options,
+                                () -> putInline(register, content, options, version, patience))));
     }
 
     private CompletableFuture<FileInfo> putInline(

@@ -126,6 +126,17 @@ public final class Join {
                 .thenRun(() -> loose.writeBytes(bytes));
     }
 
+    /** As {@link #addLoose}, for up to a whole chunk. */
+    CompletableFuture<Void> addOwn(byte[] bytes) {
+        if (bytes.length <= MOST_LOOSE_BYTES) {
+            return addLoose(bytes);
+        }
+        sizeBytes += bytes.length;
+        return storeLoose()
+                .thenCompose(stored -> upload.store(ByteBuffer.wrap(bytes)))
+                .thenCompose(chunk -> append(1, "", List.of(chunk)));
+    }
+
     private CompletableFuture<Void> storeLoose() {
         if (loose.size() == 0) {
             return completedFuture(null);

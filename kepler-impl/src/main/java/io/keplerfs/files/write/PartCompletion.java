@@ -17,6 +17,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.commit.WriteCondition;
@@ -135,9 +136,13 @@ public final class PartCompletion {
         int required = open.layout().map(PartLayout::parts).orElse(choice.isPresent() ? 0 : highest);
         Set<Integer> missing = new TreeSet<>(chosen.keySet());
         IntStream.rangeClosed(1, required).forEach(missing::add);
-        missing.removeIf(
-                number -> stored.containsKey(number) && stored.get(number).equals(chosen.get(number)));
+        missing.removeIf(number -> isChosen(chosen, number, stored.get(number)));
         return missing.isEmpty() ? completedFuture(chosen) : failedFuture(lacks(missing));
+    }
+
+    private static boolean isChosen(Map<Integer, String> chosen, int number, @Nullable String storedTag) {
+        String tag = chosen.get(number);
+        return tag != null && storedTag != null && SaltedTag.isChosenBy(storedTag, tag);
     }
 
     private InvalidRequestException lacks(Set<Integer> missing) {
@@ -183,7 +188,10 @@ public final class PartCompletion {
                 .withMetadata(open.metadata())
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
-        PutOptions noted = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
+        PutOptions asked = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
+        PutOptions noted = parts.writer()
+                .encryption()
+                .forCompletion(open.notes(), given.storedBytes() ? asked.withStoredBytes() : asked);
         return open.attempt()
                 .filter(earlier -> earlier.choice().equals(choice))
                 .map(earlier -> noted.retryOf(earlier.version()))
@@ -195,7 +203,7 @@ public final class PartCompletion {
         Map<Integer, String> left = new TreeMap<>(tags);
         return parts.forEach(name, timeout, stored -> {
                     PartInfo part = Parts.info(stored);
-                    return left.remove(part.number(), part.tag())
+                    return isChosen(left, part.number(), part.tag()) && left.remove(part.number()) != null
                             ? join.add(part.number(), part.tag(), stored)
                             : completedFuture(null);
                 })

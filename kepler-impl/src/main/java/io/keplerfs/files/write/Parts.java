@@ -9,6 +9,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
@@ -19,7 +20,10 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.cluster.register.value.ListResult;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.context.UploadSource;
@@ -53,6 +57,19 @@ public record Parts(
         Lister lister) {
     private static final String TAG = "tag";
 
+    /**
+     * The encryption of one attempt to store a part.
+     *
+     * @param keystream empty if the bytes are stored as they come
+     */
+    private record PartCipher(Optional<Keystream> keystream, String salt) {
+        static final PartCipher NONE = new PartCipher(Optional.empty(), "");
+
+        String tag(String plainTag) {
+            return keystream.isEmpty() ? plainTag : SaltedTag.of(plainTag, salt).toString();
+        }
+    }
+
     public CompletableFuture<PartInfo> put(
             PartUploadName name, int number, UploadSource source, PutOptions given, Patience patience) {
         RegisterKey part = name.part(number);
@@ -60,30 +77,59 @@ public record Parts(
                 given.notesAtEnd().isPresent() || !given.notes().tag().isEmpty();
         Supplier<String> sha256 = hasOwnTag ? () -> "" : source.startSha256();
 
-        return whileOpen(name, number, given.timeout(), record -> {
-            BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> store =
-                    (register, upload) -> writer.chunkedPut()
-                            .store(register, upload, source, patience)
-                            .thenCompose(manifest ->
-                                    tagOf(given, sha256).thenCompose(tag -> tagged(record, number, manifest, tag)));
-            return writer.chunkedPut()
-                    .run(part.bucket(), part.key(), plain(given), store, CommitGate.of(source), patience);
-        });
+        return whileOpen(
+                name,
+                number,
+                given.timeout(),
+                record -> cipherOf(name, record, given).thenCompose(cipher -> {
+                    cipher.keystream.ifPresent(source::encryptWith);
+                    BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> store =
+                            (register, upload) -> writer.chunkedPut()
+                                    .store(register, upload, source, patience)
+                                    .thenCompose(manifest -> tagOf(given, sha256)
+                                            .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))));
+                    return writer.chunkedPut()
+                            .run(part.bucket(), part.key(), plain(given), store, CommitGate.of(source), patience);
+                }));
+    }
+
+    private CompletableFuture<PartCipher> cipherOf(PartUploadName name, PartUploadRecord record, PutOptions given) {
+        FileEncryption encryption = writer.encryption();
+        return given.storedBytes()
+                ? completedFuture(PartCipher.NONE)
+                : encryption
+                        .keyOf(name.toString(), record.notes())
+                        .thenApply(key -> key.map(present -> {
+                                    String salt = encryption.newSalt();
+                                    return new PartCipher(Optional.of(Keystream.of(present, salt)), salt);
+                                })
+                                .orElse(PartCipher.NONE));
     }
 
     public CompletableFuture<PartInfo> join(
             PartUploadName name, int number, Piece piece, PutOptions given, Patience patience) {
         return whileOpen(
-                name, number, given.timeout(), record -> join(name.part(number), record, piece, given, patience));
+                name,
+                number,
+                given.timeout(),
+                record -> cipherOf(name, record, given)
+                        .thenCompose(cipher -> join(name.part(number), record, piece, cipher, given, patience)));
     }
 
     private CompletableFuture<FileInfo> join(
-            RegisterKey part, PartUploadRecord record, Piece piece, PutOptions given, Patience patience) {
+            RegisterKey part,
+            PartUploadRecord record,
+            Piece piece,
+            PartCipher cipher,
+            PutOptions given,
+            Patience patience) {
         return joiner.find(piece, given.timeout()).thenCompose(source -> {
             Supplier<String> range = () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
-            Function<Join, CompletableFuture<Manifest>> copy = join -> join.copy(source)
+            Function<Join, CompletableFuture<Manifest>> copy = join -> joiner.recoding(join, cipher.keystream, given)
+                    .copy(source)
                     .thenCompose(manifest -> tagOf(given, range)
-                            .thenCompose(tag -> tagged(record, PartUploadName.numberOf(part), manifest, tag)));
+                            .thenCompose(
+                                    tag -> tagged(record, PartUploadName.numberOf(part), manifest, cipher.tag(tag))));
             return joiner.write(part.bucket(), part.key(), plain(given), copy, CommitGate.OPEN, patience);
         });
     }
@@ -145,6 +191,15 @@ public record Parts(
     }
 
     private static CompletableFuture<Manifest> tagged(PartUploadRecord record, int number, Manifest part, String tag) {
+        if (FileEncryption.hasKey(record.notes()) && SaltedTag.parse(tag).salt().isEmpty()) {
+            return failedFuture(
+                    new InvalidRequestException(
+                            "part " + number
+                                    + " of an encrypted upload came as stored bytes, but its tag has no salt. Send it as content, or with the tag that it was stored with"));
+        } else if (tag.length() > Notes.MAX_TAG_LENGTH) {
+            return failedFuture(new InvalidRequestException("with its salt, the tag of part " + number + " has "
+                    + tag.length() + " characters, allowed are " + Notes.MAX_TAG_LENGTH));
+        }
         long expected = record.layout().map(layout -> layout.lengthOf(number)).orElse(part.sizeBytes());
         return part.sizeBytes() == expected
                 ? completedFuture(part.withMetadata(Map.of(TAG, tag)))

@@ -5,8 +5,12 @@ import io.keplerfs.CopyAccess;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.GetOptions;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -26,7 +30,7 @@ record FileRestore(
         if (file.isPresent()) {
             Optional<MirrorCopy.Finding> left = doubt.isPresent()
                     ? Optional.of(with(doubt.get(), "so the bucket keeps its file"))
-                    : reasonToKeep(key, copy, file.get(), arrivedAt);
+                    : reasonToKeep(key, copy, comparable(copy, file.get()), arrivedAt);
             if (left.isPresent()) {
                 return left.get();
             }
@@ -38,7 +42,8 @@ record FileRestore(
                     key,
                     restored(content),
                     bytes,
-                    file.map(seen -> seen.info().etag()));
+                    file.map(seen -> seen.info().etag()),
+                    isContent(copy, content) ? options -> options : PutOptions::withStoredBytes);
         }
         return doubt.map(found ->
                         with(found, copy.origin().isPresent() ? "which was restored" : "and was restored unchecked"))
@@ -100,5 +105,24 @@ record FileRestore(
     private Site.Description restored(Site.Content content) {
         Site.Description copy = content.description();
         return new Site.Description(copy.contentType(), copy.metadata(), access.notesOf(copy.notes()), copy.parts());
+    }
+
+    /** An object of another store is encrypted as the bucket says. What a mirror has written comes back as it was stored. */
+    private boolean isContent(Site.Entry copy, Site.Content content) {
+        return !isBackup
+                && copy.origin().isEmpty()
+                && !content.description().notes().pairs().containsKey(S3Notes.ENCRYPTION);
+    }
+
+    /** The file with the bytes that the copy would have. */
+    private FileSnapshot comparable(Site.Entry copy, FileSnapshot stored) throws IOException {
+        FileInfo file = stored.info();
+        try {
+            return file.isEncrypted() && copy.origin().isEmpty() && isContent(copy, site.open(copy))
+                    ? bucket.versions().snapshot(file.key(), file.version(), GetOptions.defaults())
+                    : stored;
+        } catch (ForbiddenException withoutKey) {
+            return stored;
+        }
     }
 }

@@ -74,7 +74,8 @@ public final class KeplerSite implements Site {
 
     @Override
     public void tryWriting() throws KeplerException {
-        bucket.beginParts(OWN_PREFIX + "trial", PutOptions.defaults()).abort();
+        bucket.beginParts(OWN_PREFIX + "trial", PutOptions.defaults().withStoredBytes())
+                .abort();
     }
 
     @Override
@@ -90,7 +91,11 @@ public final class KeplerSite implements Site {
             return StoredContent.find(bucket, key);
         }
         try {
-            return Optional.of(bucket.versions().snapshot(key, VersionId.parse(version.get()), GetOptions.defaults()));
+            return Optional.of(bucket.versions()
+                    .snapshot(
+                            key,
+                            VersionId.parse(version.get()),
+                            GetOptions.defaults().withStoredBytes()));
         } catch (NotFoundException absent) {
             return Optional.empty();
         }
@@ -178,7 +183,7 @@ public final class KeplerSite implements Site {
 
     @Override
     public void overwrite(String key, byte[] content) throws KeplerException {
-        bucket.put(key, content);
+        bucket.put(key, content, PutOptions.defaults().withStoredBytes());
     }
 
     /** The copies keep the ACLs of their originals for a restore. So this bucket must ignore those that the source ignores. */

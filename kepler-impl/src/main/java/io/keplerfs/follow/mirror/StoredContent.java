@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** One version of a file in a cluster, as a site takes and gives it. */
 record StoredContent(FileSnapshot file, Site.Description description) implements Site.Content {
@@ -37,7 +38,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
     /** The current version. Empty if the file does not exist. */
     static Optional<FileSnapshot> find(Bucket bucket, String key) throws KeplerException {
         try {
-            return Optional.of(bucket.snapshot(key, GetOptions.defaults()));
+            return Optional.of(bucket.snapshot(key, GetOptions.defaults().withStoredBytes()));
         } catch (NotFoundException absent) {
             return Optional.empty();
         }
@@ -51,11 +52,23 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
      */
     static void write(Bucket bucket, String key, Site.Description description, InputStream bytes, Optional<String> seen)
             throws IOException {
-        PutOptions options = seen.map(PutOptions::ifMatch)
+        write(bucket, key, description, bytes, seen, PutOptions::withStoredBytes);
+    }
+
+    /** @param meaning adds to the options whether the bytes are stored ones */
+    static void write(
+            Bucket bucket,
+            String key,
+            Site.Description description,
+            InputStream bytes,
+            Optional<String> seen,
+            UnaryOperator<PutOptions> meaning)
+            throws IOException {
+        PutOptions options = meaning.apply(seen.map(PutOptions::ifMatch)
                 .orElse(PutOptions.ifAbsent())
                 .withContentType(Fingerprint.inAHeader(description.contentType()))
                 .withMetadata(description.metadata())
-                .withNotes(description.notes());
+                .withNotes(description.notes()));
         if (description.parts().isEmpty()) {
             bucket.put(key, bytes, options);
             return;
@@ -64,7 +77,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
         try {
             List<PartChoice> parts = new ArrayList<>();
             for (Site.Part part : description.parts()) {
-                PutOptions tagged = PutOptions.defaults().withNotes(Notes.NONE.withTag(part.tag()));
+                PutOptions tagged = meaning.apply(PutOptions.defaults()).withNotes(Notes.NONE.withTag(part.tag()));
                 parts.add(upload.put(part.number(), ByteStreams.limit(bytes, part.sizeBytes()), tagged)
                         .choice());
             }

@@ -2,6 +2,7 @@ package io.keplerfs.gateway.s3;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.Authenticator;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.gateway.s3.call.S3Context;
 import io.keplerfs.gateway.s3.call.S3Exchange;
@@ -34,9 +35,10 @@ public final class S3Gateway implements WebService {
             Authenticator authenticator,
             LongSupplier clusterMillis,
             RandomGenerator random,
+            WrappingKeys wrappingKeys,
             boolean auditsWrites) {
-        this.context =
-                new S3Context(server, options, cluster, webhooks, authenticator, clusterMillis, random, auditsWrites);
+        this.context = new S3Context(
+                server, options, cluster, webhooks, authenticator, clusterMillis, random, wrappingKeys, auditsWrites);
     }
 
     /** Returns the port when it is bound. */

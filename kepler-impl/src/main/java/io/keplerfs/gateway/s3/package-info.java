@@ -13,7 +13,7 @@
  * read:      ObjectName → ObjectRead (ObjectConditions, ObjectPart), ObjectAttributes
  * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
  * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
- * cipher:    EncryptionKeys (KeyFile, BucketEncryption) → Encryption (WrappingKey, DataKey) → Keystream, DecryptedSnapshot
+ * cipher:    EncryptionKeys (EncryptionHeaders, BucketEncryption) → Encryption → base.encryption
  * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
  * lifecycle: BucketLifecycle → base.expiry. The rules are applied by files.expiry
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it

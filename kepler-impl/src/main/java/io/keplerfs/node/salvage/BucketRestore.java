@@ -196,7 +196,8 @@ record BucketRestore(
         Notes kept = CopyAccess.hasGrants(notes) ? access().notesOf(notes) : notes;
         UnaryOperator<PutOptions> described = options -> options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
-                .withNotes(kept);
+                .withNotes(kept)
+                .withStoredBytes();
         List<PartInfo> parts = version.parts();
         try (InputStream content = version.open()) {
             return (parts.isEmpty()
@@ -219,7 +220,10 @@ record BucketRestore(
                     @Override
                     public void close() {}
                 };
-                upload.put(part.number(), bytes, PutOptions.defaults().withNotes(Notes.NONE.withTag(part.tag())));
+                upload.put(
+                        part.number(),
+                        bytes,
+                        PutOptions.defaults().withStoredBytes().withNotes(Notes.NONE.withTag(part.tag())));
             }
             return upload.complete(parts.stream().map(PartInfo::choice).toList(), condition);
         } catch (CorruptFileException | InvalidRequestException | PreconditionFailedException refused) {

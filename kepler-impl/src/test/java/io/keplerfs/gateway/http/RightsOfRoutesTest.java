@@ -54,6 +54,7 @@ class RightsOfRoutesTest {
                     "/v1/access-keys/{id}",
                     "/v1/buckets/{bucket}/quota",
                     "/v1/backup",
+                    "/v1/data-keys/rewrap",
                     "/v1/cluster/members/{node}/drain",
                     "/v1/cluster/members/{node}/evict",
                     "/v1/cluster/force-view",

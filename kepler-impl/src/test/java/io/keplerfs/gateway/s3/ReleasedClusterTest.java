@@ -506,7 +506,13 @@ class ReleasedClusterTest {
                 .hasHeader("ETag", written("encrypted/sse-c"));
 
         withCustomerKey(content(4, 32)).send().hasStatus(403);
-        assertThat(bucket("encrypted").get("sse-s3")).hasSize(17_000).isNotEqualTo(content(60, 17_000));
+        assertThat(bucket("encrypted").get("sse-s3")).isEqualTo(content(60, 17_000));
+        assertThat(bucket("encrypted").get("sse-kms")).isEqualTo(content(61, 700));
+        assertThat(bucket("encrypted").get("parts")).isEqualTo(content(63, 800));
+        try (InputStream stored =
+                bucket("encrypted").open("sse-s3", GetOptions.defaults().withStoredBytes())) {
+            assertThat(stored.readAllBytes()).hasSize(17_000).isNotEqualTo(content(60, 17_000));
+        }
     }
 
     private static S3Answer assertEncrypted(S3Client.Request request, byte[] plain) {

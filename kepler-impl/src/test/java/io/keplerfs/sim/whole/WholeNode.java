@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.Listeners;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.TombstoneSweep;
@@ -34,6 +35,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -217,7 +219,8 @@ final class WholeNode {
                         limits,
                         TestCalls.of(name()),
                         SignedLink.Signer.NONE,
-                        Runnable::run),
+                        Runnable::run,
+                        new WrappingKeys(Optional.empty(), new SplittableRandom(1))),
                 new NodeParts.Policy(
                         new ViewPolicy(world.evictAfter(), true, OptionalInt.empty()),
                         1 << 20,

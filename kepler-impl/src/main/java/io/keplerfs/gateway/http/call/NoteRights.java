@@ -15,6 +15,8 @@ import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.S3Notes;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,11 +75,19 @@ public record NoteRights(Caller caller, String bucket) {
         return settings;
     }
 
-    public void checkChange(Notes before, Notes after) throws RefusedRequestException {
-        checkNames(before.pairs());
+    /** Returns the new notes of a file. A caller that cannot see its data key leaves that in place. */
+    public Notes checkChange(Notes before, Notes after) throws RefusedRequestException {
+        Map<String, String> ofKey = lacking().isPresent() && before.pairs().containsKey(S3Notes.ENCRYPTION)
+                ? Maps.filterKeys(
+                        before.pairs(), name -> name.equals(S3Notes.ENCRYPTION) || name.equals(S3Notes.MULTIPART))
+                : Map.of();
+        checkNames(Maps.filterKeys(before.pairs(), name -> !ofKey.containsKey(name)));
         if (before.hold().legal() && !after.hold().legal()) {
             requireAll("ending a legal hold");
         }
+        Map<String, String> all = new HashMap<>(after.pairs());
+        all.putAll(ofKey);
+        return new Notes(after.tag(), all, after.hold());
     }
 
     /** Mirrors and webhooks send files out of the cluster, and whoever ends one ends a backup. */

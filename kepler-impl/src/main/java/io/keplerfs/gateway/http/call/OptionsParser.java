@@ -59,6 +59,7 @@ public final class OptionsParser {
                 .withTimeout(timeout(headers))
                 .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
                 .withMetadata(MetadataHeaders.read(headers));
+        options = BodyMeaning.of(headers) == BodyMeaning.STORED ? options.withStoredBytes() : options;
         options = withVersion(options, headers, options::withVersion, options::retryOf);
         options = query.value(IF_PRESENT, false, Words::truth) ? options.withIfPresent() : options;
         options = query.text(IF_TAG).map(options::withIfTag).orElse(options);

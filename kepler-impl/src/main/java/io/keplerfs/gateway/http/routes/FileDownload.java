@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.base.CharMatcher;
 import io.keplerfs.Bucket;
+import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -12,8 +13,10 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.JsonTime;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.gateway.http.call.BodyMeaning;
 import io.keplerfs.gateway.http.call.DownloadName;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
@@ -41,6 +44,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Serves GET and HEAD of a file. */
 final class FileDownload {
@@ -76,12 +80,38 @@ final class FileDownload {
             });
             return;
         }
-        CompletableFuture<FileSnapshot> found = (link == null ? version : link.version())
-                .map(id -> bucket.versions().snapshotAsync(target.key(), id, options))
-                .orElseGet(() -> bucket.snapshotAsync(target.key(), options));
+        CompletableFuture<FileSnapshot> found = open(
+                exchange,
+                options,
+                asked -> (link == null ? version : link.version())
+                        .map(id -> bucket.versions().snapshotAsync(target.key(), id, asked))
+                        .orElseGet(() -> bucket.snapshotAsync(target.key(), asked)));
         exchange.then(
                 link == null ? found : found.thenCompose(snapshot -> requireBucketOf(link, snapshot)),
                 snapshot -> show(exchange, snapshot));
+    }
+
+    /** A link always gives the content. */
+    private static BodyMeaning meaning(Exchange exchange) throws RefusedRequestException {
+        return exchange.link == null ? BodyMeaning.of(exchange.headers()) : BodyMeaning.CONTENT;
+    }
+
+    /** A request that reads no byte needs no key. */
+    private static CompletableFuture<FileSnapshot> open(
+            Exchange exchange, GetOptions options, Function<GetOptions, CompletableFuture<FileSnapshot>> find)
+            throws RefusedRequestException {
+        BodyMeaning meaning = meaning(exchange);
+        if (meaning == BodyMeaning.STORED
+                || exchange.isHead()
+                || !exchange.target.query().text(SHOW).orElse("content").equals("content")) {
+            return find.apply(options.withStoredBytes());
+        } else if (meaning != BodyMeaning.OLD_CLIENT) {
+            return find.apply(options);
+        }
+        return find.apply(options.withStoredBytes())
+                .thenCompose(stored -> !stored.info().isEncrypted() || meaning.readsStored(stored.info())
+                        ? completedFuture(stored)
+                        : find.apply(options));
     }
 
     /** Asks after the file was found, so that no bucket can be made anew in between. */
@@ -101,11 +131,10 @@ final class FileDownload {
         QueryParameters query = target.query();
         query.allowOnly("version", "verify", SHOW);
         GetOptions options = OptionsParser.get(exchange.headers(), query);
+        VersionId loser = OptionsParser.loser(query);
+        Conflicts conflicts = gateway.cluster.bucket(target.bucket()).conflicts();
         exchange.then(
-                gateway.cluster
-                        .bucket(target.bucket())
-                        .conflicts()
-                        .snapshotAsync(target.key(), OptionsParser.loser(query), options),
+                open(exchange, options, asked -> conflicts.snapshotAsync(target.key(), loser, asked)),
                 snapshot -> show(exchange, snapshot));
     }
 
@@ -197,6 +226,10 @@ final class FileDownload {
         // A stored web page must not run with the origin of this node.
         headers.set("Content-Security-Policy", "sandbox");
         MetadataHeaders.write(file.metadata(), headers);
+        if (file.isEncrypted()) {
+            headers.set(BytesHeader.NAME, BytesHeader.of(meaning(exchange).readsStored(file)));
+            headers.add(HttpHeaderNames.VARY, BytesHeader.NAME);
+        }
         if (file.versioned()) {
             headers.set("X-Kepler-Versioned", "true");
         }

@@ -3,7 +3,9 @@ package io.keplerfs.gateway.http.routes;
 import com.google.gson.JsonObject;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.admin.DataKeys;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
 import io.keplerfs.gateway.http.call.RequestTarget;
@@ -11,6 +13,7 @@ import io.keplerfs.gateway.web.WebExchange;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.ClusterJson;
+import io.keplerfs.json.DataKeysJson;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.util.Optional;
@@ -20,6 +23,14 @@ record KeysRoute(GatewayContext gateway) {
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         onWorker(exchange, () -> answer(exchange, Optional.empty()));
+    }
+
+    /** One step of {@link DataKeys#rewrap}. */
+    void rewrap(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        AccessJson.allowOnly(body, "cursor");
+        exchange.answer(
+                ClusterAdmin.of(exchange.cluster()).dataKeys().rewrapStepAsync(AccessJson.text(body, "cursor")),
+                DataKeysJson.STEP);
     }
 
     void use(Exchange exchange, RequestTarget target) throws RefusedRequestException {

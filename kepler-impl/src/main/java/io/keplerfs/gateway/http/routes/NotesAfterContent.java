@@ -2,6 +2,7 @@ package io.keplerfs.gateway.http.routes;
 
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.gateway.http.call.BodyMeaning;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.QueryParameters;
@@ -64,8 +65,28 @@ final class NotesAfterContent implements BodyReceiver {
             return pipe;
         }
         NotesAfterContent body = new NotesAfterContent(exchange, pipe);
-        put.accept(options.withNotesAtEnd(() -> body.notes));
+        BodyMeaning meaning = BodyMeaning.of(exchange.headers());
+        Consumer<PutOptions> start = meant -> put.accept(meant.withNotesAtEnd(() -> body.checkedNotes(meaning, meant)));
+        if (!meaning.isUnsaid()) {
+            start.accept(options);
+        } else if (exchange.target.query().text(PartRoutes.PART).isPresent()) {
+            // Its tag may have a salt. An encrypted upload refuses the part if it has none.
+            start.accept(options.withStoredBytes());
+        } else {
+            // The put itself tells what is wrong with the bucket.
+            exchange.then(
+                    exchange.cluster()
+                            .bucketInfoAsync(exchange.target.bucket())
+                            .thenApply(bucket -> meaning.beforeNotes(options, bucket.settings()))
+                            .exceptionally(unknown -> options),
+                    start::accept);
+        }
         return body;
+    }
+
+    private Notes checkedNotes(BodyMeaning meaning, PutOptions options) {
+        meaning.checkNotes(options, notes);
+        return notes;
     }
 
     @Override

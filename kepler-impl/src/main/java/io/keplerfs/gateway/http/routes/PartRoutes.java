@@ -16,6 +16,7 @@ import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.base.wire.JsonTrees;
+import io.keplerfs.gateway.http.call.BodyMeaning;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.OptionsParser;
@@ -43,10 +44,12 @@ final class PartRoutes {
     void post(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         PutOptions options = new NoteRights(exchange.caller, target.bucket())
                 .withNotes(OptionsParser.put(exchange.headers(), target.query().without(UPLOAD), body), body);
+        BodyMeaning meaning = BodyMeaning.of(exchange.headers());
         if (options.durability() == Durability.FAST) {
             throw RefusedRequestException.invalid("an upload in parts cannot be fast. Use durability quorum or all");
         } else if (target.query().text(UPLOAD).isPresent()) {
-            complete(exchange, upload(exchange, target), body, options);
+            complete(
+                    exchange, upload(exchange, target), body, meaning.isUnsaid() ? options.withStoredBytes() : options);
             return;
         }
         AccessJson.allowOnly(body, "sizeBytes", "contentType", "ifNoneMatch", "ifMatch", "notes", "expires");
@@ -54,7 +57,10 @@ final class PartRoutes {
         Optional<PartLayout> layout = JsonBody.number(body, "sizeBytes").map(PartLayout::new);
         exchange.then(
                 uploads(exchange, target)
-                        .beginAsync(target.key(), layout, expires ? options : options.withoutExpiry())
+                        .beginAsync(
+                                target.key(),
+                                layout,
+                                meaning.forUpload(expires ? options : options.withoutExpiry(), layout.isPresent()))
                         .thenCompose(PartUpload::infoAsync),
                 begun -> exchange.answer(Exchange.json(
                         HttpResponseStatus.CREATED,

@@ -113,6 +113,7 @@ public final class Routes {
                 new Route("POST", "/v1/keys", OPERATE, json(keys::add)),
                 new Route("PUT", "/v1/keys/{fingerprint}", OPERATE, noBody(keys::use)),
                 new Route("DELETE", "/v1/keys/{fingerprint}", OPERATE, noBody(keys::remove)),
+                new Route("POST", "/v1/data-keys/rewrap", OPERATE, json(keys::rewrap)),
                 new Route("POST", "/v1/backup", OPERATE, noBody(new BackupRoute(gateway.options.backups())::serve)),
                 new Route("GET", "/v1/cluster/view", ANY_KEY, noBody(views::status)),
                 new Route("POST", "/v1/cluster/members/{node}/drain", OPERATE, noBody(views::drain)),

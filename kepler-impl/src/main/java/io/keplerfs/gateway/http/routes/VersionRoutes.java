@@ -108,9 +108,9 @@ record VersionRoutes(Admission admission) {
                             .equals(seen))
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
                             + target.key() + " has other notes by now, or is gone"));
-            rights.checkChange(present.notes(), notes);
+            Notes allowed = rights.checkChange(present.notes(), notes);
             exchange.then(
-                    versions(exchange, target).replaceNotesAsync(present, notes, overridesHold),
+                    versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
                     file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
         });
     }

@@ -10,9 +10,9 @@ import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.access.Users;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.gateway.s3.encryption.EncryptionKeys;
-import io.keplerfs.gateway.s3.encryption.KeyFile;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.signature.Authentication;
 import io.keplerfs.gateway.web.WebServer;
@@ -54,6 +54,7 @@ public final class S3Context {
             Authenticator authenticator,
             LongSupplier clusterMillis,
             RandomGenerator random,
+            WrappingKeys wrappingKeys,
             boolean auditsWrites) {
         this.server = server;
         this.options = options;
@@ -63,8 +64,7 @@ public final class S3Context {
         this.random = random;
         this.authentication = new Authentication(authenticator, server.options().wallClock(), options.signatureV2());
         this.keys = authenticator.keys();
-        this.encryptionKeys =
-                new EncryptionKeys(options.keyFile().map(KeyFile::read).orElse(KeyFile.NONE), random);
+        this.encryptionKeys = new EncryptionKeys(wrappingKeys);
         this.log = new RequestLog(server.audit(), auditsWrites);
         this.requestIds = new AtomicLong(random.nextLong());
     }

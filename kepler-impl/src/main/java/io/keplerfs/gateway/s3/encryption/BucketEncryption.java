@@ -1,9 +1,11 @@
 package io.keplerfs.gateway.s3.encryption;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.EncryptionRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -48,12 +50,12 @@ public record BucketEncryption(Optional<String> algorithm, Optional<String> keyI
     /** Names the default key in a rule for SSE-KMS without a key. Nodes of release eb7be69e refuse each put under such a rule. */
     public static Xml withKeyId(Xml configuration) {
         BucketEncryption given = parse(configuration);
-        if (given.keyId.isPresent() || !given.algorithm.equals(Optional.of(WrappingKey.AWS_KMS))) {
+        if (given.keyId.isPresent() || !given.algorithm.equals(Optional.of(EncryptionHeaders.AWS_KMS))) {
             return configuration;
         }
         Xml byDefault = Xml.of("ApplyServerSideEncryptionByDefault")
-                .with("SSEAlgorithm", WrappingKey.AWS_KMS)
-                .with("KMSMasterKeyID", KeyFile.DEFAULT);
+                .with("SSEAlgorithm", EncryptionHeaders.AWS_KMS)
+                .with("KMSMasterKeyID", EncryptionRule.DEFAULT_KEY);
         Xml rule = Xml.of("Rule");
         for (Xml element : configuration.required("Rule").children()) {
             rule = rule.with(element.name().equals(byDefault.name()) ? byDefault : element);

@@ -1,7 +1,10 @@
 package io.keplerfs.gateway.s3.encryption;
 
-import com.google.common.collect.ImmutableSortedMap;
 import io.keplerfs.Notes;
+import io.keplerfs.base.encryption.DataKey;
+import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -11,7 +14,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Turns the content of one object into what the store keeps. A {@link io.keplerfs.gateway.s3.object.DecryptedSnapshot} turns it back.
+ * Turns the content of one object into what the store keeps. A {@link io.keplerfs.base.encryption.DecryptedSnapshot} turns it back.
  * It holds the object's key in the clear, and lives for one
  * request. The default methods are those of an object that is not encrypted.
  *
@@ -119,7 +122,7 @@ public sealed interface Encryption {
         }
 
         private Keystream keystream(String salt) {
-            return new Keystream(key, ImmutableSortedMap.of(0L, salt), 0);
+            return Keystream.of(key, salt);
         }
 
         @Override
@@ -148,7 +151,7 @@ public sealed interface Encryption {
 
         @Override
         public void describe(HttpHeaders answer) {
-            wrapping.describe(answer);
+            EncryptionHeaders.describe(wrapping, answer);
         }
 
         /** The copy has the same content as its source. So it may have the same data key, wrapped by its own key. */

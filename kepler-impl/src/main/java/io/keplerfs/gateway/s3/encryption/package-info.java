@@ -1,4 +1,4 @@
-/** Encrypts and decrypts objects with the keys of the server or of the caller. */
+/** What S3 adds to the encryption of files: its headers, keys of the caller, and hidden ETags and checksums. */
 @NullMarked
 package io.keplerfs.gateway.s3.encryption;
 

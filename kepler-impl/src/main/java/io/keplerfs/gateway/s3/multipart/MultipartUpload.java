@@ -7,13 +7,13 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
+import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.encryption.Encryption;
-import io.keplerfs.gateway.s3.encryption.WrappedKey;
-import io.keplerfs.gateway.s3.encryption.WrappingKey;
+import io.keplerfs.gateway.s3.encryption.EncryptionHeaders;
 import io.keplerfs.gateway.s3.object.ObjectHeaders;
 import io.keplerfs.gateway.s3.permission.AclXml;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
@@ -57,7 +57,7 @@ record MultipartUpload(PartUpload handle, PartUploadInfo info) {
     /** Refuses a request that lacks the client's key for this upload. */
     Encryption encryption(Call call) {
         try {
-            return call.context().encryptionKeys.open(info.notes(), WrappingKey.ofCustomer(call.request()));
+            return call.context().encryptionKeys.open(info.notes(), EncryptionHeaders.ofCustomer(call.request()));
         } catch (S3Exception refused) {
             // AWS answers 403 for a wrong key only to readers.
             throw refused.error() == S3Error.ACCESS_DENIED
@@ -69,7 +69,7 @@ record MultipartUpload(PartUpload handle, PartUploadInfo info) {
     /** Whether the upload is encrypted with a key of the client, and the request brings none. */
     boolean lacksKey(S3Request request) {
         return WrappedKey.in(info.notes()).filter(WrappedKey::isOfCustomer).isPresent()
-                && WrappingKey.ofCustomer(request).isEmpty();
+                && EncryptionHeaders.ofCustomer(request).isEmpty();
     }
 
     Optional<ChecksumAlgorithm> algorithm() {

@@ -80,7 +80,7 @@ public final class PartWrite {
                 .putAsync(
                         number,
                         encryption.encrypt(content, salt),
-                        PutOptions.defaults().withNotesAtEnd(() -> {
+                        PutOptions.defaults().withStoredBytes().withNotesAtEnd(() -> {
                             ContentHashes hashed = hashes.get();
                             return new PartTag(
                                             encryption.etag(hashed.md5()),
@@ -126,7 +126,9 @@ public final class PartWrite {
         String etag =
                 Hashing.sha256().hashString(piece.toString(), UTF_8).toString().substring(0, ETAG_DIGITS);
         Notes notes = new PartTag(etag, "", Optional.empty()).toNotes();
-        return upload.handle().joinAsync(number, piece, PutOptions.defaults().withNotes(notes));
+        return upload.handle()
+                .joinAsync(
+                        number, piece, PutOptions.defaults().withStoredBytes().withNotes(notes));
     }
 
     private Reply replyToCopy(PartInfo part) {

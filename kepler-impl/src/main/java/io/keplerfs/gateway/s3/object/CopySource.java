@@ -9,7 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.encryption.Encryption;
-import io.keplerfs.gateway.s3.encryption.WrappingKey;
+import io.keplerfs.gateway.s3.encryption.EncryptionHeaders;
 import io.keplerfs.gateway.s3.protocol.CopySourceHeader;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -42,7 +42,7 @@ public record CopySource(ObjectName name, FileSnapshot stored, Encryption encryp
     private static CopySource checked(Call call, ObjectName name, FileSnapshot stored) {
         Encryption encryption = call.context()
                 .encryptionKeys
-                .open(stored.info().notes(), WrappingKey.ofCustomerForSource(call.request()));
+                .open(stored.info().notes(), EncryptionHeaders.ofCustomerForSource(call.request()));
         ObjectConditions conditions = new ObjectConditions(call.request(), CopySourceHeader.NAME + "-", stored.info());
         conditions.requireExpected();
         conditions.requireUnknownToClient();
@@ -90,7 +90,7 @@ public record CopySource(ObjectName name, FileSnapshot stored, Encryption encryp
     /** Passes the plain text of a range to a write, for a copy that cannot share the stored bytes. */
     public <T> CompletableFuture<T> read(
             ByteRange range, ChecksumAlgorithm algorithm, Function<ContentHashes.Reader, CompletableFuture<T>> write) {
-        return DecryptedSnapshot.of(name.call(), stored, range, encryption).thenCompose(plain -> {
+        return ObjectPart.decrypt(name.call(), stored, range, encryption).thenCompose(plain -> {
             ContentHashes.Reader content =
                     new ContentHashes.Reader(plain.stream(range.first(), range.length()), algorithm);
             return write.apply(content).whenComplete((written, failure) -> Closeables.closeQuietly(content));

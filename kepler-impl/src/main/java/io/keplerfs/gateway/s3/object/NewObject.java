@@ -50,7 +50,10 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
 
     /** Describes the object to the store, for a write that does not read its content. */
     public PutOptions addTo(PutOptions options) {
-        return options.withContentType(contentType).withMetadata(metadata).withNotes(encryption.addTo(notes));
+        return options.withStoredBytes()
+                .withContentType(contentType)
+                .withMetadata(metadata)
+                .withNotes(encryption.addTo(notes));
     }
 
     /** Stores content that has arrived as a whole. */

@@ -40,6 +40,9 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
     /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
     private static final int MAX_ATTEMPTS = 100;
 
+    /** The request may bring a key that the node does not have. */
+    private static final GetOptions STORED = GetOptions.defaults().withStoredBytes();
+
     /** The object of a request. */
     static ObjectName of(Call call) {
         return new ObjectName(
@@ -50,8 +53,8 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
     public CompletableFuture<FileSnapshot> open(Permissions permissions) {
         Optional<VersionId> version = versionId.map(BucketVersioning::parseId);
         CompletableFuture<FileSnapshot> read = version.map(
-                        id -> files().versions().snapshotAsync(key, id, GetOptions.defaults()))
-                .orElseGet(() -> files().snapshotAsync(key, GetOptions.defaults()));
+                        id -> files().versions().snapshotAsync(key, id, STORED))
+                .orElseGet(() -> files().snapshotAsync(key, STORED));
         return permitted(read, FileSnapshot::info, permissions);
     }
 

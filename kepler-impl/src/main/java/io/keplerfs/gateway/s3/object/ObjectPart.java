@@ -2,10 +2,13 @@ package io.keplerfs.gateway.s3.object;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
+import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.encryption.PartTag;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.text.ByteRange;
@@ -22,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
 public record ObjectPart(PartInfo stored, ByteRange range) {
     /** The least size of each part but the last. */
     public static final long MIN_BYTES = 5 << 20;
+
+    /** What a salt takes in memory, about. */
+    private static final int SALT_BYTES = 160;
 
     public int number() {
         return stored.number();
@@ -41,6 +47,18 @@ public record ObjectPart(PartInfo stored, ByteRange range) {
                 .hold(Long.BYTES
                         * Math.min(PartUpload.MAX_PARTS, 1 + object.info().sizeBytes() / MIN_BYTES));
         return call.onEventLoop(object.partsAsync()).thenApply(ObjectPart::lineUp);
+    }
+
+    /** Opens the content for the read of one range. That is the stored object itself if it is not encrypted. */
+    static CompletableFuture<FileSnapshot> decrypt(
+            Call call, FileSnapshot stored, ByteRange range, Encryption encryption) {
+        if (!(encryption instanceof Encryption.Aes aes)) {
+            return completedFuture(stored);
+        }
+        call.exchange().hold(SALT_BYTES * Math.min(PartUpload.MAX_PARTS, 2 + range.length() / MIN_BYTES));
+        return allOf(call, stored)
+                .thenApply(
+                        parts -> new DecryptedSnapshot(stored, aes.key(), Lists.transform(parts, ObjectPart::stored)));
     }
 
     private static List<ObjectPart> lineUp(List<PartInfo> stored) {

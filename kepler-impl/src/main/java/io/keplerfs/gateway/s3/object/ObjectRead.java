@@ -7,8 +7,8 @@ import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
+import io.keplerfs.gateway.s3.encryption.EncryptionHeaders;
 import io.keplerfs.gateway.s3.encryption.PartTag;
-import io.keplerfs.gateway.s3.encryption.WrappingKey;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
@@ -73,13 +73,13 @@ public final class ObjectRead {
 
     /** A read may bring the key of the client, but cannot ask for encryption. */
     static Encryption encryptionOf(FileInfo object, Call call) {
-        if (call.request().hasHeader(WrappingKey.ALGORITHM_HEADER)) {
+        if (call.request().hasHeader(EncryptionHeaders.ALGORITHM_HEADER)) {
             throw S3Exception.invalidArgument(
-                    WrappingKey.ALGORITHM_HEADER,
-                    call.request().header(WrappingKey.ALGORITHM_HEADER).orElseThrow(),
-                    WrappingKey.ALGORITHM_HEADER + " belongs to writes, not to reads");
+                    EncryptionHeaders.ALGORITHM_HEADER,
+                    call.request().header(EncryptionHeaders.ALGORITHM_HEADER).orElseThrow(),
+                    EncryptionHeaders.ALGORITHM_HEADER + " belongs to writes, not to reads");
         }
-        return call.context().encryptionKeys.open(object.notes(), WrappingKey.ofCustomer(call.request()));
+        return call.context().encryptionKeys.open(object.notes(), EncryptionHeaders.ofCustomer(call.request()));
     }
 
     public void answer() {
@@ -120,7 +120,7 @@ public final class ObjectRead {
             call.answer(head.withContentLength(range.length()));
         } else {
             call.then(
-                    DecryptedSnapshot.of(call, stored.orElseThrow(), range, encryption),
+                    ObjectPart.decrypt(call, stored.orElseThrow(), range, encryption),
                     plain -> call.exchange().sendObject(head, plain, range));
         }
     }

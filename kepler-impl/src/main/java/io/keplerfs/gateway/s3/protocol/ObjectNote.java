@@ -26,11 +26,11 @@ public enum ObjectNote {
     REDIRECT_LOCATION("s3.redirect"),
 
     /** As {@link io.keplerfs.gateway.s3.checksum.Checksum#toString}. {@link io.keplerfs.gateway.s3.encryption.Encryption#conceal} has changed the value. */
-    CHECKSUM("s3.checksum"),
+    CHECKSUM(S3Notes.CHECKSUM),
     /** The wrapped data key. */
     ENCRYPTION(S3Notes.ENCRYPTION),
     /** Present and empty if the bytes came in parts. Each of them then has a {@link io.keplerfs.gateway.s3.encryption.PartTag}. */
-    MULTIPART("s3.multipart"),
+    MULTIPART(S3Notes.MULTIPART),
 
     /** Only of an upload: the user that began it. */
     INITIATOR("s3.initiator"),

@@ -22,6 +22,7 @@ import io.keplerfs.PartUploads;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.monitor.TrafficMeter;
 import io.keplerfs.gateway.http.TestLimits;
 import io.keplerfs.gateway.http.TestTimeouts;
@@ -50,6 +51,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -118,6 +120,7 @@ class FailingStoreTest {
                         noKeys,
                         () -> 0,
                         new Random(0),
+                        new WrappingKeys(Optional.empty(), new SplittableRandom(1)),
                         false)
                 .listen();
         client = new S3Client(URI.create("http://127.0.0.1:" + port), "", "");

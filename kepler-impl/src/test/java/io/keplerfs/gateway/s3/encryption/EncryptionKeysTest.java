@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.net.InetAddresses;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.base.encryption.KeyFile;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Request;
@@ -34,8 +36,11 @@ class EncryptionKeysTest {
     Path directory;
 
     private EncryptionKeys keys(String... lines) throws IOException {
-        return new EncryptionKeys(
-                KeyFile.read(Files.write(directory.resolve("keys"), List.of(lines))), new SplittableRandom(1));
+        WrappingKeys keys = new WrappingKeys(
+                Optional.of(new KeyFile(Files.write(directory.resolve("keys"), List.of(lines)))),
+                new SplittableRandom(1));
+        keys.load();
+        return new EncryptionKeys(keys);
     }
 
     private static S3Request request(String header, String value) {
@@ -45,7 +50,7 @@ class EncryptionKeysTest {
     }
 
     private static Notes writtenWith(EncryptionKeys keys) {
-        return keys.forNewObject(request(WrappingKey.ALGORITHM_HEADER, "AES256"), BUCKET)
+        return keys.forNewObject(request(EncryptionHeaders.ALGORITHM_HEADER, "AES256"), BUCKET)
                 .addTo(Notes.NONE);
     }
 
@@ -62,7 +67,7 @@ class EncryptionKeysTest {
 
     @Test
     void whatWasWrittenWithoutAKeyFileStaysReadableWithOne() throws IOException {
-        Notes notes = writtenWith(new EncryptionKeys(KeyFile.NONE, new SplittableRandom(1)));
+        Notes notes = writtenWith(new EncryptionKeys(new WrappingKeys(Optional.empty(), new SplittableRandom(1))));
 
         assertThat(keys(NEW).open(notes, Optional.empty())).isInstanceOf(Encryption.Aes.class);
     }
@@ -73,12 +78,14 @@ class EncryptionKeysTest {
                 .hasMessageContaining("line 2 of S3_KEY_FILE")
                 .hasMessageNotContaining("c2VjcmV0");
         assertThatThrownBy(() -> keys("not-" + OLD)).hasMessageContaining("needs a key with the name 'default'");
-        assertThatThrownBy(() -> KeyFile.read(directory.resolve("missing"))).hasMessageContaining("cannot be read");
+        assertThatThrownBy(() -> new KeyFile(directory.resolve("missing")).keys())
+                .hasMessageContaining("cannot be read");
     }
 
     @Test
     void aKeyOfTheClientMustNotCrossTheNetworkInTheClear() {
-        assertThatThrownBy(() -> WrappingKey.ofCustomer(request("x-amz-server-side-encryption-customer-key", "key")))
+        assertThatThrownBy(
+                        () -> EncryptionHeaders.ofCustomer(request("x-amz-server-side-encryption-customer-key", "key")))
                 .hasMessageContaining("HTTPS");
     }
 
@@ -103,9 +110,9 @@ class EncryptionKeysTest {
 
     @Test
     void kmsHasNoDefaultKeyWithoutAKeyFile() {
-        EncryptionKeys keys = new EncryptionKeys(KeyFile.NONE, new SplittableRandom(1));
+        EncryptionKeys keys = new EncryptionKeys(new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
 
-        assertThatThrownBy(() -> keys.forNewObject(request(WrappingKey.ALGORITHM_HEADER, "aws:kms"), BUCKET))
+        assertThatThrownBy(() -> keys.forNewObject(request(EncryptionHeaders.ALGORITHM_HEADER, "aws:kms"), BUCKET))
                 .hasMessageContaining("no key 'default'");
     }
 }

@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.ObjectArrays;
 import com.google.common.primitives.Bytes;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.GetOptions;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.FolderReport;
 import io.keplerfs.folder.PastFolder;
@@ -22,6 +23,7 @@ import io.keplerfs.gateway.s3.S3Cluster;
 import io.keplerfs.gateway.s3.TestUpload;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
@@ -83,7 +85,11 @@ class EncryptionTest {
     }
 
     private byte[] stored(String key) throws IOException {
-        return S3Cluster.cluster().bucket(bucket).get(key);
+        try (InputStream in = S3Cluster.cluster()
+                .bucket(bucket)
+                .open(key, GetOptions.defaults().withStoredBytes())) {
+            return in.readAllBytes();
+        }
     }
 
     @ParameterizedTest

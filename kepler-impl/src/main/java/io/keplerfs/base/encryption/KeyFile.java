@@ -1,21 +1,25 @@
-package io.keplerfs.gateway.s3.encryption;
+package io.keplerfs.base.encryption;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
 import com.google.common.collect.ImmutableListMultimap;
+import com.google.common.collect.Multimaps;
+import io.keplerfs.spi.EncryptionKeyProvider;
+import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The named keys of S3_KEY_FILE, which wrap the data keys of objects. Immutable.
+ * The named keys of S3_KEY_FILE, which wrap the data keys of files.
  *
  * <pre>
  * # name    32 bytes in base64
@@ -26,22 +30,12 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * <p>The first key of a name wraps, and all of its keys unwrap. So every node can learn a new key before any node uses it.
  */
-public final class KeyFile {
-    /** The name of the key for SSE-S3. */
-    static final String DEFAULT = "default";
-
-    public static final KeyFile NONE = new KeyFile(ImmutableListMultimap.of());
-
+public record KeyFile(Path file) implements EncryptionKeyProvider {
     private static final Pattern LINE = Pattern.compile("([!-~]{1,255})\\s+([\"']?)([A-Za-z0-9+/]{43}=)\\2(\\s+#.*)?");
 
-    private final ImmutableListMultimap<String, SecretKey> keys;
-
-    private KeyFile(ImmutableListMultimap<String, SecretKey> keys) {
-        this.keys = keys;
-    }
-
     /** @throws IllegalArgumentException if the file cannot be read or is malformed. The message holds nothing of a key */
-    public static KeyFile read(Path file) {
+    @Override
+    public Map<String, List<SecretKey>> keys() {
         try {
             return parse(TextFile.readAscii(file).lines().toList(), "S3_KEY_FILE " + file);
         } catch (IOException unreadable) {
@@ -49,7 +43,7 @@ public final class KeyFile {
         }
     }
 
-    private static KeyFile parse(List<String> lines, String source) {
+    private static Map<String, List<SecretKey>> parse(List<String> lines, String source) {
         ImmutableListMultimap.Builder<String, SecretKey> keys = ImmutableListMultimap.builder();
         for (int at = 0; at < lines.size(); at++) {
             String line = Words.trim(lines.get(at));
@@ -63,14 +57,12 @@ public final class KeyFile {
                 keys.put(fields.group(1), new SecretKeySpec(Base64.getDecoder().decode(fields.group(3)), "AES"));
             }
         }
-        KeyFile parsed = new KeyFile(keys.build());
+        Map<String, List<SecretKey>> parsed = Multimaps.asMap(keys.build());
         checkArgument(
-                !parsed.named(DEFAULT).isEmpty(), "%s needs a key with the name '%s', for SSE-S3", source, DEFAULT);
+                parsed.containsKey(EncryptionRule.DEFAULT_KEY),
+                "%s needs a key with the name '%s', for SSE-S3",
+                source,
+                EncryptionRule.DEFAULT_KEY);
         return parsed;
-    }
-
-    /** The keys of this name, in the order of the file. Empty for an unknown name. */
-    List<SecretKey> named(String name) {
-        return keys.get(name);
     }
 }

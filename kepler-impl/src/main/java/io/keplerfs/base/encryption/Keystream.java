@@ -1,15 +1,19 @@
-package io.keplerfs.gateway.s3.encryption;
+package io.keplerfs.base.encryption;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import io.keplerfs.PartInfo;
+import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.base.wire.PushedStream;
-import io.keplerfs.gateway.s3.checksum.TappedStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import javax.crypto.Cipher;
 import javax.crypto.ShortBufferException;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * that is sent again never repeats a keystream.
  */
 public final class Keystream {
+    /** The JVM compiles its AES instructions in after some thousand calls, and copies the input of a call that works in place. */
+    private static final int SLICE_BYTES = 8 << 10;
+
     private final DataKey key;
     private final NavigableMap<Long, String> salts;
     private long offset;
@@ -28,10 +35,28 @@ public final class Keystream {
     private @Nullable Cipher cipher;
 
     /** @param salts by the offset at which their part begins */
-    public Keystream(DataKey key, NavigableMap<Long, String> salts, long offset) {
+    private Keystream(DataKey key, NavigableMap<Long, String> salts, long offset) {
         this.key = key;
         this.salts = salts;
         this.offset = offset;
+    }
+
+    /** For one part from its start. The salt of a file without parts is empty. */
+    public static Keystream of(DataKey key, String salt) {
+        return new Keystream(key, new TreeMap<>(Map.of(0L, salt)), 0);
+    }
+
+    /** For a range of a stored file with these parts, or with none. It holds only the salts of that range. */
+    public static Keystream of(DataKey key, List<PartInfo> parts, long offset, long length) {
+        NavigableMap<Long, String> salts = new TreeMap<>(Map.of(0L, ""));
+        long start = 0;
+        for (PartInfo part : parts) {
+            if (start + part.sizeBytes() > offset && start < offset + length) {
+                salts.put(start, SaltedTag.parse(part.tag()).salt());
+            }
+            start += part.sizeBytes();
+        }
+        return new Keystream(key, salts, offset);
     }
 
     /** Returns what the next bytes become. */
@@ -46,10 +71,11 @@ public final class Keystream {
         return source instanceof PushedStream pushed ? new Pushed(pushed) : new Blocking(source);
     }
 
-    private void apply(byte[] source, int from, int length, byte[] target, int to) {
+    /** Source and target may be the same range. */
+    public void apply(byte[] source, int from, int length, byte[] target, int to) {
         for (int done = 0; done < length; ) {
             Cipher ofPart = cipher();
-            int count = (int) Math.min(length - done, endOfPart - offset);
+            int count = (int) Math.min(Math.min(length - done, SLICE_BYTES), endOfPart - offset);
             try {
                 int written = ofPart.update(source, from + done, count, target, to + done);
                 checkState(written == count, "the AES of %s keeps bytes back in counter mode", ofPart.getProvider());
@@ -94,14 +120,51 @@ public final class Keystream {
         }
     }
 
-    private final class Blocking extends TappedStream {
+    private final class Blocking extends BlockStream {
+        private static final int TRANSFER_BYTES = 64 << 10;
+
+        private final InputStream source;
+
         Blocking(InputStream source) {
-            super(source);
+            this.source = source;
         }
 
         @Override
-        public void tap(byte[] bytes, int from, int length) {
-            apply(bytes, from, length, bytes, from);
+        public int read(byte[] target, int from, int most) throws IOException {
+            int count = source.read(target, from, most);
+            apply(target, from, count, target, from);
+            return count;
+        }
+
+        @Override
+        public long skip(long count) throws IOException {
+            long skipped = source.skip(count);
+            offset += skipped;
+            cipher = null;
+            return skipped;
+        }
+
+        @Override
+        public long transferTo(OutputStream target) throws IOException {
+            byte[] stored = new byte[TRANSFER_BYTES];
+            byte[] result = new byte[TRANSFER_BYTES];
+            long copied = 0;
+            for (int count = source.read(stored); count >= 0; count = source.read(stored)) {
+                apply(stored, 0, count, result, 0);
+                target.write(result, 0, count);
+                copied += count;
+            }
+            return copied;
+        }
+
+        @Override
+        public int available() throws IOException {
+            return source.available();
+        }
+
+        @Override
+        public void close() throws IOException {
+            source.close();
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.gateway.s3.encryption;
 
+import io.keplerfs.base.encryption.WrappingKey;
+import io.keplerfs.base.encryption.WrappingKey.Kind;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
@@ -10,12 +12,8 @@ import java.util.regex.Pattern;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/**
- * The key that wraps the {@link DataKey} of an object: one of the {@link KeyFile}, or the client's own.
- *
- * @param name in the key file. For a key of the client it is the key's MD5, which is answered and never stored
- */
-public record WrappingKey(Kind kind, String name, SecretKey secret) {
+/** Reads and writes the headers that name the key of an object. */
+public final class EncryptionHeaders {
     public static final String ALGORITHM_HEADER = "x-amz-server-side-encryption";
     static final String KEY_ID_HEADER = ALGORITHM_HEADER + "-aws-kms-key-id";
     static final String AES256 = "AES256";
@@ -25,15 +23,7 @@ public record WrappingKey(Kind kind, String name, SecretKey secret) {
     private static final String CUSTOMER_OF_SOURCE = "x-amz-copy-source-server-side-encryption-customer-";
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
-    /** Who has chosen the key. */
-    enum Kind {
-        /** The node. */
-        S3,
-        /** The client, by its name in the key file. */
-        KMS,
-        /** The client, which sends it with every request. */
-        CUSTOMER
-    }
+    private EncryptionHeaders() {}
 
     /** The key that the client sends for the object of the request. */
     public static Optional<WrappingKey> ofCustomer(S3Request request) {
@@ -76,16 +66,11 @@ public record WrappingKey(Kind kind, String name, SecretKey secret) {
     }
 
     /** Adds the headers that every answer about the object has. */
-    void describe(HttpHeaders answer) {
-        switch (kind) {
+    static void describe(WrappingKey key, HttpHeaders answer) {
+        switch (key.kind()) {
             case S3 -> answer.set(ALGORITHM_HEADER, AES256);
-            case KMS -> answer.set(ALGORITHM_HEADER, AWS_KMS).set(KEY_ID_HEADER, name);
-            case CUSTOMER -> answer.set(CUSTOMER + "algorithm", AES256).set(CUSTOMER + "key-MD5", name);
+            case KMS -> answer.set(ALGORITHM_HEADER, AWS_KMS).set(KEY_ID_HEADER, key.name());
+            case CUSTOMER -> answer.set(CUSTOMER + "algorithm", AES256).set(CUSTOMER + "key-MD5", key.name());
         }
-    }
-
-    @Override
-    public String toString() {
-        return kind.name();
     }
 }

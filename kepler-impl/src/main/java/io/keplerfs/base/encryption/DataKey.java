@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.encryption;
+package io.keplerfs.base.encryption;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -56,7 +56,7 @@ public final class DataKey {
     }
 
     /** Returns 32 bytes that only a holder of this key can compute. */
-    byte[] derive(String purpose) {
+    public byte[] derive(String purpose) {
         return Hashing.hmacSha256(key.getEncoded()).hashString(purpose, UTF_8).asBytes();
     }
 

@@ -1,0 +1,25 @@
+package io.keplerfs.base.encryption;
+
+import javax.crypto.SecretKey;
+
+/**
+ * The key that wraps the {@link DataKey} of an object: one of the {@link WrappingKeys}, or the client's own.
+ *
+ * @param name in the key file. For a key of the client it is the key's MD5, which is answered and never stored
+ */
+public record WrappingKey(Kind kind, String name, SecretKey secret) {
+    /** Who has chosen the key. */
+    public enum Kind {
+        /** The node. */
+        S3,
+        /** The client, by its name in the key file. */
+        KMS,
+        /** The client, which sends it with every request. */
+        CUSTOMER
+    }
+
+    @Override
+    public String toString() {
+        return kind.name();
+    }
+}

@@ -1,0 +1,24 @@
+package io.keplerfs.json;
+
+import static io.keplerfs.base.wire.Codec.LONG;
+import static io.keplerfs.base.wire.Codec.TEXT;
+import static io.keplerfs.base.wire.Codec.object;
+
+import io.keplerfs.admin.DataKeys;
+import io.keplerfs.admin.DataKeys.Counts;
+import io.keplerfs.base.wire.Codec;
+
+/** The JSON of a step that wraps data keys anew. */
+public final class DataKeysJson {
+    private static final Codec<Counts> COUNTS = object(json -> new Counts(
+            json.field("current", Counts::current, LONG),
+            json.field("rewrapped", Counts::rewrapped, LONG),
+            json.field("left", Counts::left, LONG),
+            json.field("unreadable", Counts::unreadable, LONG),
+            json.field("examples", Counts::examples, TEXT.list())));
+
+    public static final Codec<DataKeys.Step> STEP = object(json -> new DataKeys.Step(
+            json.field("counts", DataKeys.Step::counts, COUNTS), json.optional("next", DataKeys.Step::next, TEXT)));
+
+    private DataKeysJson() {}
+}

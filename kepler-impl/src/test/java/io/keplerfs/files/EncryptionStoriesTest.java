@@ -1,0 +1,69 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.Conflicts;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.sim.SimNetwork.Courier;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Encrypted buckets during an upgrade and a partition. The nodes have no keys, so the bucket asks for SSE-S3. */
+class EncryptionStoriesTest {
+    private static final String SSE_S3 = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+            + "<SSEAlgorithm>&#xa; AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+
+    private static VirtualCluster encrypting(int size, FormatLevel level) {
+        VirtualCluster cluster = new VirtualCluster(size, level);
+        EmbeddedCluster files = cluster.node(1).cluster;
+        BucketInfo seen = cluster.await(files.bucketInfoAsync(VirtualCluster.BUCKET));
+        cluster.await(files.replaceSettingsAsync(seen, seen.settings().withNote(S3Notes.ENCRYPTION, SSE_S3)));
+        return cluster;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TWO, false", "THREE, true"})
+    void nativeWritesAreEncryptedOnceEveryNodeCanReadThem(FormatLevel level, boolean isEncrypted) {
+        VirtualCluster cluster = encrypting(1, level);
+
+        assertThat(cluster.await(cluster.putLater(1, "a", new byte[5], PutOptions.defaults()))
+                        .isEncrypted())
+                .isEqualTo(isEncrypted);
+        assertThat(cluster.get(1, "a")).isEqualTo(new byte[5]);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 3 * VirtualNode.CHUNK + 1})
+    void aNodeThatIsCutOffEncryptsAndItsConflictStaysReadable(int size) {
+        VirtualCluster cluster = encrypting(3, FormatLevel.THREE);
+        NodeId alone = cluster.node(1).id();
+        cluster.network.courier(
+                (from, to, kind) -> !from.equals(to) && (from.equals(alone) || to.equals(alone)) ? Courier.LOST : 0);
+        cluster.await(
+                cluster.putLater(1, "a", new byte[size], PutOptions.defaults().withDurability(Durability.FAST)));
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.put(2, "a", new byte[] {1});
+        cluster.network.courier((from, to, kind) -> 0);
+        cluster.pass(Duration.ofHours(1));
+
+        Conflicts conflicts = cluster.node(3).bucket().conflicts();
+        FileInfo loser = cluster.await(conflicts.listPageAsync(ListOptions.prefix("")))
+                .conflicts()
+                .get(0)
+                .loser();
+        assertThat(loser.isEncrypted()).isTrue();
+        FileSnapshot lost = cluster.await(conflicts.snapshotAsync("a", loser.version(), GetOptions.defaults()));
+        assertThat(cluster.await(lost.readAsync(0, size))).isEqualTo(new byte[size]);
+    }
+}
