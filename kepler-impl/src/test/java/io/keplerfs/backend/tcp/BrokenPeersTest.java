@@ -107,8 +107,11 @@ class BrokenPeersTest {
         reader.head(request);
         await().atMost(TIMEOUT).until(() -> silence().compareTo(SHORT) > 0);
 
-        caller.call(raw.peer(), Lane.BULK, message("?"));
-        reader.next();
+        // When the second request arrives, the transport has surely noted the first.
+        for (int i = 0; i < 2; i++) {
+            caller.call(raw.peer(), Lane.BULK, message("?"));
+            reader.head(reader.next());
+        }
         assertThat(silence()).isGreaterThan(SHORT);
 
         ByteArrayOutputStream frame = new ByteArrayOutputStream();
