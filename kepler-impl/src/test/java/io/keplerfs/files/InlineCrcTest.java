@@ -8,7 +8,6 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -22,8 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks who looks at the CRC of a small file, and who at its hash. */
 class InlineCrcTest {
     private static final byte[] CONTENT = {1, 2, 3, 4, 5};
-    private static final RegisterKey KEY =
-            BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(VirtualCluster.BUCKET, "a");
 
     @ParameterizedTest
     @CsvSource({"TWO, false", "THREE, true"})
@@ -77,12 +74,13 @@ class InlineCrcTest {
     private static VirtualCluster withWrongHash(FormatLevel level) {
         VirtualCluster cluster = new VirtualCluster(1, level);
         cluster.put(1, "a", CONTENT);
+        RegisterKey key = cluster.await(cluster.node(1).cluster.registerOf(VirtualCluster.BUCKET, "a"));
         cluster.await(cluster.node(1).store().write(tables -> {
-            RegisterRow row = tables.register(KEY);
+            RegisterRow row = tables.register(key);
             byte[] value = row.value().clone();
             value[Bytes.indexOf(value, ChunkId.of(ByteBuffer.wrap(CONTENT)).bytes())] ^= 1;
             tables.putRegister(
-                    new RegisterRow(KEY, row.promised(), row.accepted(), value, row.memory(), row.listedBytes()));
+                    new RegisterRow(key, row.promised(), row.accepted(), value, row.memory(), row.listedBytes()));
             return true;
         }));
         return cluster;

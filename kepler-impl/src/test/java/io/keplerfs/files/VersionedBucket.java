@@ -98,8 +98,8 @@ record VersionedBucket(VirtualCluster cluster) {
     }
 
     History history(String key) {
-        RegisterKey register =
-                BucketRecord.UNRECORDED.withShards(BucketRecord.SPREAD_SHARDS).registerOf(BUCKET, key);
+        int shards = BucketRecord.shardsAt(cluster.node(1).views.level());
+        RegisterKey register = BucketRecord.UNRECORDED.withShards(shards).registerOf(BUCKET, key);
         return History.of(cluster.await(cluster.node(1).parts.registerReader().read(register))
                 .value());
     }
