@@ -94,7 +94,7 @@ public final class GetOptions {
 
     @Override
     public String toString() {
-        return "GetOptions" + all();
+        return "GetOptions" + (storedBytes ? all() : List.of(consistency, verifySha256, timeout));
     }
 
     private List<Object> all() {
