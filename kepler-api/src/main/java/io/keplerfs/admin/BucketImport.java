@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * It only reads from the source. Immutable.
  *
  * <pre>{@code
- * Target minio = Target.s3("minio", "http://minio:9000", keyId, secret);
+ * Target minio = Target.s3("minio", endpoint, keyId, secret);
  * BucketImport.Report report = BucketImport.from(minio).into(cluster, "photos");
  * }</pre>
  *

@@ -9,6 +9,9 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.Credentials;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.HttpAnswer;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
@@ -16,6 +19,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MetadataBackup;
@@ -28,6 +32,7 @@ import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.jdbc.KeplerOutbox;
+import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.nio.KeplerFileSystems;
@@ -36,8 +41,10 @@ import io.keplerfs.profile.Profiles;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +52,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -347,5 +355,67 @@ class JavadocExamplesIT {
         System.out.println("saved " + backup.registers() + " files and buckets in " + backup.file());
 
         assertThat(backup.file()).isRegularFile();
+    }
+
+    @Test
+    void bucketImport() throws Exception {
+        try (KeplerTestCluster source = KeplerTestCluster.startWithS3(1)) {
+            source.cluster().createBucket("photos").put("cat.jpg", new byte[] {1});
+            String endpoint = source.s3().endpoint().toString();
+            String keyId = source.s3().keyId();
+            String secret = source.s3().secret();
+            KeplerCluster cluster = node.cluster();
+
+            Target minio = Target.s3("minio", endpoint, keyId, secret);
+            BucketImport.Report report = BucketImport.from(minio).into(cluster, "photos");
+
+            assertThat(report.isComplete()).isTrue();
+            assertThat(cluster.bucket("photos").get("cat.jpg")).containsExactly(1);
+        }
+    }
+
+    /** Stands in for the request and the response of a servlet. */
+    private static final class Exchange {
+        private final Map<String, String> headers = new HashMap<>();
+        private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        private int status;
+
+        String getMethod() {
+            return "GET";
+        }
+
+        String getHeader(String name) {
+            return headers.get(name);
+        }
+
+        void setHeader(String name, String value) {
+            headers.put(name, value);
+        }
+
+        void setStatus(int value) {
+            status = value;
+        }
+
+        OutputStream getOutputStream() {
+            return body;
+        }
+    }
+
+    @Test
+    void httpAnswer() throws IOException {
+        Bucket bucket = node.cluster().createBucket("reports");
+        bucket.put("q3.txt", "hello".getBytes(UTF_8));
+        FileSnapshot snapshot = bucket.snapshot("q3.txt", GetOptions.defaults());
+        Exchange request = new Exchange();
+        Exchange response = new Exchange();
+        request.setHeader("Range", "bytes=1-2");
+
+        HttpAnswer answer = HttpAnswer.of(snapshot, request.getMethod(), request::getHeader);
+        response.setStatus(answer.status());
+        answer.headers().forEach(response::setHeader);
+        answer.writeTo(response.getOutputStream());
+
+        assertThat(response.status).isEqualTo(206);
+        assertThat(response.body.toString(UTF_8)).isEqualTo("el");
     }
 }

@@ -55,7 +55,10 @@ class NodePropertiesTest {
             "wrapStore",
             "wrapTransport",
             "wrapMembership",
-            "seedProvider");
+            "seedProvider",
+            "encryptionKeys",
+            // The same setting as kepler.s3.key-file.
+            "encryptionKeyFile");
 
     private static KeplerOptions options(String... properties) {
         MockEnvironment environment = Applications.environment(properties);

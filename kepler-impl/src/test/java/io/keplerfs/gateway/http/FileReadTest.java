@@ -90,7 +90,10 @@ class FileReadTest {
 
     @Test
     void optionsReachTheCluster() throws IOException {
-        http.send(http.to(PATH + "?consistency=local&verify=sha256").header("X-Kepler-Timeout-Millis", "700"));
+        // With this header, OkHttp's own name means a released Java client, which asks for the stored bytes first.
+        http.send(http.to(PATH + "?consistency=local&verify=sha256")
+                .header("User-Agent", "curl")
+                .header("X-Kepler-Timeout-Millis", "700"));
 
         assertThat(http.bucket.lastGet)
                 .isEqualTo(GetOptions.local().withVerifySha256().withTimeout(Duration.ofMillis(700)));
