@@ -17,4 +17,9 @@ public abstract sealed class KeplerException extends IOException
         // Messages name files, and end up in the log of an application.
         super(Escapes.visible(String.valueOf(message)), cause);
     }
+
+    /** For a constant message, which needs no check. */
+    KeplerException(String constant) {
+        super(constant, null);
+    }
 }

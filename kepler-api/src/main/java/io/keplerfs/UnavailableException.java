@@ -22,8 +22,7 @@ public final class UnavailableException extends KeplerException {
     private enum Kind {
         OUTAGE,
         NO_SPACE,
-        CLOSED,
-        OVERLOAD
+        CLOSED
     }
 
     /** @param message what happened, with which values, and what to do */
@@ -48,14 +47,18 @@ public final class UnavailableException extends KeplerException {
         super(message, cause);
         this.retryAfter = retryAfter;
         this.kind = kind;
-        if (kind != Kind.OVERLOAD) {
-            super.fillInStackTrace();
-        }
+        super.fillInStackTrace();
+    }
+
+    private UnavailableException() {
+        super("this node is overloaded: too many calls wait already. Nothing was changed");
+        this.retryAfter = DEFAULT_RETRY;
+        this.kind = Kind.OUTAGE;
     }
 
     /** Makes the exception for a call that an overloaded node refuses at once. It has no stack trace, which costs more than the refusal. */
-    public static UnavailableException overloaded(String message) {
-        return new UnavailableException(message, DEFAULT_RETRY, Kind.OVERLOAD, null);
+    public static UnavailableException overloaded() {
+        return new UnavailableException();
     }
 
     @Override
@@ -86,8 +89,7 @@ public final class UnavailableException extends KeplerException {
 
     /** The same outcome with the stack of the caller. */
     UnavailableException again() {
-        return new UnavailableException(
-                String.valueOf(getMessage()), retryAfter, kind == Kind.OVERLOAD ? Kind.OUTAGE : kind, this);
+        return new UnavailableException(String.valueOf(getMessage()), retryAfter, kind, this);
     }
 
     /** Time to wait before the next try. */

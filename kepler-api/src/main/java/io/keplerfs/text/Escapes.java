@@ -12,21 +12,12 @@ public final class Escapes {
 
     /** Returns one line, with such characters as JSON escapes them. So a line of JSON keeps its meaning. */
     public static String visible(String text) {
-        // Every exception passes here, and an overloaded node refuses thousands of calls a second.
-        if (isPrintableAscii(text)) {
+        // Every exception passes here.
+        if (text.chars().allMatch(each -> each >= ' ' && each <= '~')) {
             return text;
         }
         return CONTROL.matcher(text)
                 .replaceAll(
                         found -> String.format("\\\\u%04x", (int) found.group().charAt(0)));
-    }
-
-    private static boolean isPrintableAscii(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
-                return false;
-            }
-        }
-        return true;
     }
 }

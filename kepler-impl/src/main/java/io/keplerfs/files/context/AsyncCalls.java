@@ -157,7 +157,7 @@ public record AsyncCalls(
     public void throwIfRefused(Demand demand) throws KeplerException {
         Optional<? extends KeplerException> refused = refusalOf(demand);
         if (refused.isPresent()) {
-            throw (KeplerException) refused.get().fillInStackTrace();
+            throw refused.get();
         }
     }
 

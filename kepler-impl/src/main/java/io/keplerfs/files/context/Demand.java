@@ -27,8 +27,6 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
     /** The part of a long timeout that the wait leaves for the work. A write that starts without time ends indeterminate. */
     static final Duration LEAST_FOR_WORK = Duration.ofSeconds(5);
 
-    private static final String TOO_MANY = "this node is overloaded: too many calls wait already";
-
     /** The kinds are served in rotation, so a flood of one does not hold up the others. */
     public enum Kind {
         GET,
@@ -97,8 +95,8 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
 
     KeplerException refusalAtOnce() {
         return retried.isPresent()
-                ? refusal(TOO_MANY)
-                : UnavailableException.overloaded(TOO_MANY + ". Nothing was changed");
+                ? refusal("this node is overloaded: too many calls wait already")
+                : UnavailableException.overloaded();
     }
 
     KeplerException refusal(String problem) {

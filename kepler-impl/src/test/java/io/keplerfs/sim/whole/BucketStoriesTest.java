@@ -74,7 +74,11 @@ class BucketStoriesTest {
         apart.await(files.deleteAsync("deleted"));
         Optional<String> cursor =
                 Optional.of(apart.await(files.changePageAsync(Optional.empty())).cursor());
-        apart.nodes.subList(0, 2).forEach(other -> apart.world.network().cut(away.id(), other.id()));
+        // In both directions, or the node could hear of the delete and not of the new bucket.
+        for (WholeNode other : apart.nodes.subList(0, 2)) {
+            apart.world.network().cut(away.id(), other.id());
+            apart.world.network().cut(other.id(), away.id());
+        }
         PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
         apart.await(ClustersApart.files(away).putAsync("before", LARGE.getBytes(StandardCharsets.UTF_8), fast));
 
