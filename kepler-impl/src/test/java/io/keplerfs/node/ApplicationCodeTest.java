@@ -10,6 +10,8 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Deletion;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -337,9 +339,7 @@ class ApplicationCodeTest {
             for (Method method : object.getKey().getMethods()) {
                 if (method.getReturnType() == CompletableFuture.class) {
                     Object[] arguments = Arrays.stream(method.getParameterTypes())
-                            .map(type -> type == List.class && method.getName().matches("joinAsync|completeAsync")
-                                    ? List.of()
-                                    : anyOf(type))
+                            .map(type -> type == List.class ? listFor(method) : anyOf(type))
                             .toArray();
                     CompletableFuture<?> call = (CompletableFuture<?>) method.invoke(object.getValue(), arguments);
                     threads.put(
@@ -358,6 +358,14 @@ class ApplicationCodeTest {
                 .allSatisfy(
                         (method, thread) -> assertThat(thread).matches("kepler-" + label + "-callback-\\d+|" + mine));
         assertThat(threads.values()).as("not done before they are looked at").anyMatch(thread -> !thread.equals(mine));
+    }
+
+    private Object listFor(Method method) {
+        return switch (method.getName()) {
+            case "joinAsync", "completeAsync" -> List.of();
+            case "deleteBatchAsync" -> List.of(Deletion.of("missing"));
+            default -> anyOf(List.class);
+        };
     }
 
     private Object anyOf(Class<?> type) {
@@ -387,6 +395,8 @@ class ApplicationCodeTest {
         values.put(MirrorOptions.class, MirrorOptions.defaults());
         values.put(Mirrors.Start.class, Mirrors.Start.ALL);
         values.put(Notes.class, Notes.NONE);
+        values.put(ExpiryRule.class, ExpiryRule.files("", Duration.ofDays(1)));
+        values.put(Instant.class, Instant.EPOCH);
         values.put(
                 FileInfo.class,
                 new FileInfo(
