@@ -284,9 +284,11 @@ final class Link {
             for (PendingCall call : batch) {
                 writer.add(FrameHeader.Type.REQUEST, call.id, call.request);
             }
+            // A request that arrives after the last bytes have left has not waited for them.
+            boolean othersWait = calls.hasQueued();
             writer.flush();
             long now = context.now();
-            if (calls.hasQueued()) {
+            if (othersWait) {
                 queueMovedNanos = now;
             }
             calls.written(batch, now);
