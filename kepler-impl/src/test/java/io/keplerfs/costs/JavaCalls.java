@@ -35,6 +35,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
@@ -80,6 +81,7 @@ final class JavaCalls {
             "ClusterAdmin.upgrade",
             "ClusterAdmin.mirrors",
             "ClusterAdmin.quotas",
+            "ClusterAdmin.dataKeys",
             "ClusterAdmin.accessKeys",
             "Lease.token",
             "Lease.remaining",
@@ -105,6 +107,7 @@ final class JavaCalls {
                         Lease.class,
                         ClusterAdmin.class,
                         Quotas.class,
+                        DataKeys.class,
                         AccessKeys.class,
                         ClusterViews.class,
                         ClusterRepair.class,
@@ -157,6 +160,14 @@ final class JavaCalls {
                 call(
                         "KeplerCluster.listBuckets",
                         node -> node.cluster.listBuckets(PAGE).iterator().next()),
+                call(
+                        "DataKeys.rewrapStep",
+                        node -> node.admin
+                                .dataKeys()
+                                .rewrapStepAsync(Optional.empty())
+                                .get()),
+                call("DataKeys.rewrap", node -> node.admin.dataKeys().rewrap(counts -> {}))
+                        .ofAll(),
                 call("Quotas.usage", node -> node.admin.quotas().usage("box")),
                 call("Quotas.usagePage", node -> node.admin.quotas().usagePage(PAGE)),
                 call("Quotas.count", node -> node.admin.quotas().count("box")).ofAll(),

@@ -68,29 +68,32 @@ class NonOwnerReadsTest {
         assertThat(strangers).isEqualTo(FILES);
     }
 
-    /** A node that no longer owns a file keeps the version it knew, for reads that accept an old one. */
+    /** A node that no longer owns a file keeps the version it knew for a while, and a local read may return it. */
     @Test
     void anOldVersionWhoseContentWasDeletedIsNotReportedAsDamaged() {
         VirtualCluster cluster = new VirtualCluster(3);
         List<String> keys = putAll(cluster);
         cluster.join();
         keys.forEach(key -> cluster.put(4, key, content(FILES)));
+        List<FileSnapshot> snapshots = new ArrayList<>();
+        for (String key : keys) {
+            for (int node = 1; node <= 3; node++) {
+                snapshots.add(cluster.await(cluster.node(node).bucket().snapshotAsync(key, GetOptions.local())));
+            }
+        }
         cluster.pass(VirtualCluster.DAY.multipliedBy(2));
 
         int old = 0;
-        for (String key : keys) {
-            for (int node = 1; node <= 3; node++) {
-                FileSnapshot known = cluster.await(cluster.node(node).bucket().snapshotAsync(key, GetOptions.local()));
-                CompletableFuture<byte[]> read =
-                        known.readAsync(0, (int) known.info().sizeBytes());
-                if (!known.info().version().equals(newest(cluster, key))) {
-                    old++;
-                    assertThat(cluster.failureOf(read))
-                            .isInstanceOf(UnavailableException.class)
-                            .hasMessageContaining("was replaced or deleted");
-                } else {
-                    assertThat(cluster.await(read)).isEqualTo(content(FILES));
-                }
+        for (FileSnapshot known : snapshots) {
+            CompletableFuture<byte[]> read =
+                    known.readAsync(0, (int) known.info().sizeBytes());
+            if (!known.info().version().equals(newest(cluster, known.info().key()))) {
+                old++;
+                assertThat(cluster.failureOf(read))
+                        .isInstanceOf(UnavailableException.class)
+                        .hasMessageContaining("was replaced or deleted");
+            } else {
+                assertThat(cluster.await(read)).isEqualTo(content(FILES));
             }
         }
         assertThat(old).isPositive();
