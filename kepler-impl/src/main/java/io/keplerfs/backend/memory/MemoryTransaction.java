@@ -79,7 +79,7 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
     }
 
     private void count(RegisterRow before, RegisterRow after) {
-        long more = countedBytes(after) - countedBytes(before);
+        long more = (long) countedBytes(after) - countedBytes(before);
         AtomicLong sum = tables().registerBytes;
         sum.addAndGet(more);
         undo.push(() -> sum.addAndGet(-more));
