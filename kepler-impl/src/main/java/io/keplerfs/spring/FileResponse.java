@@ -1,10 +1,12 @@
 package io.keplerfs.spring;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.HttpAnswer;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Map;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
@@ -40,26 +42,33 @@ final class FileResponse {
         HttpAnswer answer = HttpAnswer.of(snapshot, isHead ? "HEAD" : "GET", request::getFirst);
         if (answer.status() >= HttpStatus.MULTIPLE_CHOICES.value()) {
             return ResponseEntity.status(answer.status())
-                    .headers(headersOf(answer))
+                    .headers(headersOf(answer.headers()))
                     .build();
         }
-        HttpHeaders ofWholeFile = headersOf(HttpAnswer.of(snapshot, "HEAD", name -> null));
+        Map<String, String> ofWholeFile =
+                HttpAnswer.of(snapshot, "HEAD", name -> null).headers();
         if (isHead) {
-            return ResponseEntity.ok().headers(ofWholeFile).build();
+            return ResponseEntity.ok().headers(headersOf(ofWholeFile)).build();
         } else if (answer.status() == HttpStatus.PARTIAL_CONTENT.value() && canCut()) {
-            ofWholeFile.remove(HttpHeaders.CONTENT_LENGTH);
-            return ResponseEntity.ok().headers(ofWholeFile).body(new Content());
+            return ResponseEntity.ok()
+                    .headers(headersOf(without(HttpHeaders.CONTENT_LENGTH, ofWholeFile)))
+                    .body(new Content());
         }
-        return ResponseEntity.ok().headers(ofWholeFile).body(new InputStreamResource(snapshot::stream));
+        return ResponseEntity.ok().headers(headersOf(ofWholeFile)).body(new InputStreamResource(snapshot::stream));
     }
 
-    private HttpHeaders headersOf(HttpAnswer answer) {
+    /** HttpHeaders.remove has another signature in Spring 7 than in 6. */
+    private static Map<String, String> without(String header, Map<String, String> values) {
+        return Maps.filterKeys(values, name -> !name.equalsIgnoreCase(header));
+    }
+
+    private HttpHeaders headersOf(Map<String, String> values) {
         HttpHeaders headers = new HttpHeaders();
-        answer.headers().forEach(headers::set);
+        values.forEach(headers::set);
         // Spring checks the date once more, although If-Match overrules it. It cannot without Last-Modified.
         long unmodifiedSince = request.getIfUnmodifiedSince();
         if (unmodifiedSince >= 0 && headers.getLastModified() > unmodifiedSince) {
-            headers.remove(HttpHeaders.LAST_MODIFIED);
+            return headersOf(without(HttpHeaders.LAST_MODIFIED, values));
         }
         try {
             headers.getContentType();
