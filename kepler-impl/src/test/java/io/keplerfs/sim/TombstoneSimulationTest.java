@@ -31,7 +31,7 @@ class TombstoneSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 5"})
+    @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 57"})
     void aTombstoneDroppedTooSoonIsFound(String bug, long knownSeed) {
         long found = Patch.named(bug)
                 .plant()

@@ -67,10 +67,10 @@ class ViewSimulationTest {
     /** Bugs that random runs find too rarely have a scenario in {@link ViewScenarioTest} or {@link FoundingTest}. */
     @ParameterizedTest
     @CsvSource({
-        "MERGES_FROM_ONE, 212, linearizable",
+        "MERGES_FROM_ONE, 57, linearizable",
         "SETTLES_AT_ONCE, 3, linearizable",
         "EVICTS_BELOW_N, 52, fewer owners than copies",
-        "MINORITY_DECIDES, 34, ', others '"
+        "MINORITY_DECIDES, 111, ', others '"
     })
     void aBugOfTheProtocolIsFound(String bug, long knownSeed, String symptom) {
         long found = Patch.named(bug)
@@ -88,7 +88,7 @@ class ViewSimulationTest {
     @CsvSource({
         "OLD_MAJORITY_ONLY, 24, SMALL, linearizable",
         "NOTHING_SYNCED, 10, SMALL, linearizable",
-        "DRAINS_UNSEEN, 17, LARGE, of the drained"
+        "DRAINS_UNSEEN, 8, LARGE, of the drained"
     })
     void aBugAroundTheProtocolIsFound(ViewBug bug, long knownSeed, Extent extent, String symptom) {
         long found = Seeds.hunt(

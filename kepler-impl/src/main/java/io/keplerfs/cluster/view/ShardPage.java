@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One page of the registers in some shards. Ownership depends only on bucket and shard. So a change of ownership reads the
- * shards that move, and seeks past each other shard with one row. The registers that decide views never move.
+ * shards that move, and seeks past the others. The registers that decide views never move.
  *
  * @param rows few enough for one transaction or message
  * @param next the cursor for the next page, empty after the last one. A page without rows may have one too
@@ -26,8 +26,11 @@ record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
     /** A page also ends with the row that brings it above this size. */
     private static final int FULL_BYTES = 1 << 20;
 
-    /** Rows per query. The last query of a wanted shard reads up to so many rows in vain. */
+    /** Most rows per query. The last query of a wanted shard reads rows in vain, so queries grow only with the rows that were wanted. */
     private static final int BATCH = 50;
+
+    /** Most shards that one seek passes. A bucket does not tell here how many it has. */
+    private static final int LONGEST_SEEK = 64;
 
     /**
      * @param cursor null from the start
@@ -39,10 +42,12 @@ record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
         List<RegisterRow> rows = new ArrayList<>();
         int read = 0;
         int bytes = 0;
-        List<RegisterRow> batch = after(tables, cursor, wanted);
+        int wantedInARow = 0;
+        List<RegisterRow> batch = after(tables, cursor, wanted, 1);
         while (!batch.isEmpty()) {
             for (RegisterRow row : batch) {
-                if (wanted.test(row.key())) {
+                wantedInARow = wanted.test(row.key()) ? wantedInARow + 1 : 0;
+                if (wantedInARow > 0) {
                     rows.add(row);
                     bytes += row.value().length + row.memory().length;
                 }
@@ -50,21 +55,25 @@ record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
                     return new ShardPage(rows, Optional.of(row.key()));
                 }
             }
-            batch = after(tables, batch.get(batch.size() - 1).key(), wanted);
+            batch = after(tables, batch.get(batch.size() - 1).key(), wanted, Math.min(BATCH, wantedInARow + 1));
         }
         return new ShardPage(rows, Optional.empty());
     }
 
-    /** Returns the next rows of a wanted shard, or else the first row of the next shard. */
+    /** Returns the next rows of a wanted shard, or else the first row at or after the next wanted one. */
     private static List<RegisterRow> after(
-            Store.Snapshot tables, @Nullable RegisterKey cursor, Predicate<RegisterKey> wanted) {
+            Store.Snapshot tables, @Nullable RegisterKey cursor, Predicate<RegisterKey> wanted, int limit) {
         if (cursor == null) {
             return tables.registersAfter(null, 1);
         } else if (wanted.test(cursor)) {
-            return tables.registersAfter(cursor, BATCH);
+            return tables.registersAfter(cursor, limit);
         }
         // A shard begins with the empty key, whose promise is the floor of the shard.
-        RegisterRow floor = tables.register(new RegisterKey(cursor.bucket(), cursor.shard() + 1, ""));
+        RegisterKey next = new RegisterKey(cursor.bucket(), cursor.shard() + 1, "");
+        while (next.shard() < cursor.shard() + LONGEST_SEEK && !wanted.test(next)) {
+            next = new RegisterKey(next.bucket(), next.shard() + 1, "");
+        }
+        RegisterRow floor = tables.register(next);
         return floor.promised().isZero() ? tables.registersAfter(floor.key(), 1) : List.of(floor);
     }
 }

@@ -83,8 +83,21 @@ class ShardPageTest {
     }
 
     @Test
-    void manyShardsTakeSeveralPagesEvenIfNoneMoves() {
-        fill("a", 2 * ShardPage.MAX_ROWS + 1, 1, 1);
+    void aBucketWithManySmallShardsCostsAboutWhatMoves() {
+        fill("a", 512, 4, 1);
+        Set<Integer> moving = Set.of(RING.partitionOf("a", 63), RING.partitionOf("a", 64), RING.partitionOf("a", 511));
+
+        assertThat(readAll(moving::contains))
+                .filteredOn(key -> Set.of(63, 64, 511).contains(key.shard()))
+                .hasSize(12);
+        assertThat(rowsRead).isLessThan(80);
+    }
+
+    @Test
+    void manyBucketsTakeSeveralPagesEvenIfNoneMoves() {
+        for (int i = 0; i <= 2 * ShardPage.MAX_ROWS; i++) {
+            fill("a" + i, 1, 1, 1);
+        }
 
         assertThat(readAll(partition -> false)).isEmpty();
         assertThat(pages).isEqualTo(3);
