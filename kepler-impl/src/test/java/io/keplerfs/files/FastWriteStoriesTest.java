@@ -332,7 +332,14 @@ class FastWriteStoriesTest {
         cluster.nodes.forEach(node -> node.process.age(Duration.ofDays(8)));
         cluster.pass(HOUR.multipliedBy(12));
 
-        assertThat(rows(cluster, record)).isEqualTo(ended);
+        List<RegisterRow> later = rows(cluster, record);
+        for (int i = 0; i < ended.size(); i++) {
+            if (ended.get(i).live()) {
+                assertThat(later.get(i).promised().isZero()).as("freed").isTrue();
+            } else {
+                assertThat(later.get(i)).isEqualTo(ended.get(i));
+            }
+        }
     }
 
     private static List<RegisterRow> rows(VirtualCluster cluster, RegisterKey register) {
