@@ -189,6 +189,11 @@ public final class KeplerOptions {
         return Settings.inlineLimit(settings);
     }
 
+    /** See {@link Builder#compress}. */
+    public boolean compress() {
+        return Settings.COMPRESS.get(settings);
+    }
+
     /** See {@link Builder#rebalanceBytesPerSecond}. */
     public long rebalanceBytesPerSecond() {
         return Settings.REBALANCE_BANDWIDTH.get(settings);
@@ -553,6 +558,15 @@ public final class KeplerOptions {
          */
         public Builder inlineLimitBytes(int value) {
             return set(Settings.INLINE_LIMIT, value);
+        }
+
+        /**
+         * With true, the node compresses the small files that are put through it, and its chunks in the background. Sizes, ids and
+         * quotas stay those of the plain content. It waits for {@linkplain io.keplerfs.admin.ClusterUpgrade format level} 3. Every
+         * node reads compressed data, whatever its own setting. Default false.
+         */
+        public Builder compress(boolean value) {
+            return set(Settings.COMPRESS, value);
         }
 
         /**

@@ -156,7 +156,7 @@ class NodePropertiesTest {
                 httpPort=1 gossipPort=2 transferPort=3 replicationFactor=5 chunkSizeBytes=65536 inlineLimitBytes=7 zone=z weight=9
                 rebalanceBytesPerSecond=1000001 allowInsecureNetwork=true evictAfter=PT6S replaceSameLabel=false minimumOwners=4
                 conflictRetention=PT7S collectAfter=PT8S trashRetention=PT9S fsync=false network=WAN probeInterval=PT11S
-                probeTimeout=PT10S""";
+                probeTimeout=PT10S compress=true""";
         List<String> lines = List.of(properties.split("\\s+"));
         KeplerOptions options =
                 options(lines.stream().map(line -> "kepler." + line).toArray(String[]::new));

@@ -35,6 +35,7 @@ class SettingSpellingsTest {
             entry("ADVERTISE_HTTP_PORT", "3001"),
             entry("ADVERTISE_GOSSIP_PORT", "4001"),
             entry("ADVERTISE_TRANSFER_PORT", "5001"),
+            entry("COMPRESS", "true|yes|on|1"),
             entry("OWNS_DATA", "false|no|off|0"),
             entry("SEEDS", "a:4001,[::1]:4001|a, ::1|a;[::1];|[a, \"[::1]:4001\"]"),
             entry("FOUND_AFTER_S", "90|90s|1m30s|1.5 minutes|PT1M30S"),
