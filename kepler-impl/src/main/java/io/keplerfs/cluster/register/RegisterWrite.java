@@ -56,8 +56,8 @@ final class RegisterWrite {
     private final CompletableFuture<ChangeResult> result = new CompletableFuture<>();
     /** The accept rounds that have sent this write, with their ballots. */
     private final Map<Round, Ballot> sent = new LinkedHashMap<>();
-    /** The value on which each attempt was built, by the time of its ballot. */
-    private final Map<Long, RegisterValue> bases = new LinkedHashMap<>();
+    /** What each attempt was built on and has made of it, by the time of its ballot. */
+    private final Map<Long, Built> bases = new LinkedHashMap<>();
 
     /** Whether the write depended on no value when it began. */
     private final boolean unconditional;
@@ -345,8 +345,13 @@ final class RegisterWrite {
                 .filter(past -> past.id().equals(task.write()) && bases.containsKey(past.time()))
                 .findFirst()
                 .map(past -> bases.get(past.time()))
-                .ifPresent(task.change()::apply);
+                .ifPresent(attempt -> {
+                    task.change().apply(attempt.base());
+                    task.change().happened(attempt.value());
+                });
     }
+
+    private record Built(RegisterValue base, RegisterValue value) {}
 
     /** Rule c. Another round may tell more: an owner that refused this one, or rule e while the key is being written. */
     private void stayInDoubt(Round round, Ballot ballot, RegisterValue current) {
@@ -411,8 +416,8 @@ final class RegisterWrite {
     }
 
     private RegisterValue successor(RegisterValue current, Ballot ballot, ChangeFunction.Write write) {
-        bases.put(ballot.time(), current);
         RegisterValue next = current.successor(task.write(), ballot.time(), write);
+        bases.put(ballot.time(), new Built(current, next));
         return hasLevelTwo() && !task.change().needsCurrent() ? next.asOverwrite() : next;
     }
 

@@ -80,6 +80,10 @@ public final class FileCommit {
     private CommitOutcome afterUntoldAttempt(CommitOutcome outcome) {
         if (outcome instanceof Failed failed && failed.result().isUnavailable()) {
             return untold("It may still appear");
+        } else if (outcome instanceof Committed done
+                && edit.isGuess(done)
+                && !request.terms().isRetry()) {
+            return untold("It has happened, but its version may be gone");
         }
         boolean lacksFinding = edit.isDelete()
                 && outcome instanceof Committed done

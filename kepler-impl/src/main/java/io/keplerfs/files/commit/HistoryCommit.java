@@ -108,6 +108,11 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     @Override
+    public void happened(RegisterValue stored) {
+        edit.happened(History.of(stored));
+    }
+
+    @Override
     public boolean needsCurrent() {
         return !edit.isBlind();
     }

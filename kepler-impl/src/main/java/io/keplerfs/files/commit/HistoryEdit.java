@@ -32,6 +32,9 @@ public interface HistoryEdit {
         return Optional.empty();
     }
 
+    /** See {@link io.keplerfs.cluster.register.value.ChangeFunction#happened}. */
+    default void happened(History stored) {}
+
     /** The {@linkplain io.keplerfs.files.format.StoredVersion#isNamed names} of the versions that this edit must see, if the key has them. */
     default List<VersionId> targets(History history) {
         return List.of();

@@ -42,7 +42,7 @@ final class NewVersion implements HistoryEdit {
     /** The time of the value that the first attempt was built on. */
     private volatile OptionalLong firstBaseTime = OptionalLong.empty();
 
-    private volatile boolean versioned;
+    private final VersionFindings kept;
     private final DeleteFindings findings = new DeleteFindings();
 
     NewVersion(BucketCatalog buckets, Loop loop, CommitRequest request) {
@@ -54,7 +54,7 @@ final class NewVersion implements HistoryEdit {
         this.manifest = request.manifest();
         this.condition = request.condition();
         this.holds = new Holds(loop, key);
-        this.versioned = buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
+        this.kept = new VersionFindings(id);
     }
 
     /**
@@ -110,14 +110,13 @@ final class NewVersion implements HistoryEdit {
         }
         Holds.requireAllowed(buckets.known(key.bucket()), manifest.notes());
         Versioning versioning = versioning(history);
-        Optional<StoredVersion> earlier = history.find(id);
-        if (earlier.isPresent()) {
-            versioned = earlier.get().versioned();
+        if (history.find(id).isPresent()) {
             return history;
         }
         Optional<StoredVersion> file = history.newest().filter(newest -> !newest.isMarker());
         condition.check(key, current, file);
-        versioned = versioning == Versioning.ON;
+        boolean versioned = versioning == Versioning.ON;
+        kept.attempted(versioned);
         if (isDelete()) {
             findings.attempted(current, file.isPresent());
         }
@@ -135,6 +134,11 @@ final class NewVersion implements HistoryEdit {
                 : history.with(new StoredVersion(id, versioned, manifest.withToken(token)));
     }
 
+    @Override
+    public void happened(History stored) {
+        kept.stored(stored);
+    }
+
     /** A version that is missing has never been there, unless a version was removed since the first attempt. */
     @Override
     public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
@@ -148,12 +152,25 @@ final class NewVersion implements HistoryEdit {
         return known == Versioning.OFF && history.provesVersioning() ? Versioning.ON : known;
     }
 
+    private boolean isOn() {
+        return buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
+    }
+
+    /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
+    boolean isGuess(CommitOutcome.Committed committed) {
+        return !isDelete()
+                && committed.versioned()
+                && kept.versioned(committed.done().value()).isEmpty();
+    }
+
     boolean isDelete() {
         return manifest.content() instanceof Manifest.Marker;
     }
 
     /** @param triedElsewhere whether another node may have made the attempt that happened, without telling what it found */
     CommitOutcome.Committed committed(ChangeResult.Done done, boolean triedElsewhere) {
+        boolean versioned =
+                kept.versioned(done.value()).orElseGet(() -> isOn() && !kept.mayBeUnversioned(done.value()));
         return new CommitOutcome.Committed(
                 done, versioned, isDelete() ? findings.existed(id, done.value(), triedElsewhere) : Optional.empty());
     }

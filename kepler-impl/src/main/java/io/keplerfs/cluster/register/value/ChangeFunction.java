@@ -3,12 +3,16 @@ package io.keplerfs.cluster.register.value;
 import java.util.List;
 
 /**
- * Computes the new value of a register from the current one. It runs on the loop, perhaps several times. If it writes, its
- * last run is on the value that the write has replaced. It must be quick and depend on its argument alone.
+ * Computes the new value of a register from the current one. It runs on the loop, perhaps several times, and must be quick. If it
+ * writes, its last run is on the value that the write has replaced. That run may decide otherwise than the one that wrote, if it
+ * depends on more than its argument. Such a change takes its outcome from {@link #happened}.
  */
 @FunctionalInterface
 public interface ChangeFunction {
     Decision apply(RegisterValue current);
+
+    /** Is told the value that was stored, if an attempt of this node turns out to have happened after it was in doubt. */
+    default void happened(RegisterValue stored) {}
 
     /**
      * Whether the change depends on the current value. If not, the first attempt skips the prepare round and applies
