@@ -44,6 +44,7 @@ import io.keplerfs.files.write.ChunkedPut;
 import io.keplerfs.files.write.FileCommitter;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FileWriter;
+import io.keplerfs.files.write.InlineCompression;
 import io.keplerfs.files.write.InlineFiles;
 import io.keplerfs.files.write.PartUploadRecords;
 import io.keplerfs.files.write.Parts;
@@ -143,7 +144,10 @@ public final class FileServices {
                 limits.smallBytes(),
                 limits.mediumBytes(),
                 bucket -> buckets.known(bucket).keepsVersions());
-        writer = new FileWriter(loop, inline, registers, versions, room, chunkedPut, files, quotas, encryption);
+        InlineCompression compression =
+                new InlineCompression(limits.compressFromBytes(), views::level, workers.hashing());
+        writer = new FileWriter(
+                loop, inline, compression, registers, versions, room, chunkedPut, files, quotas, encryption);
         joiner = new FileJoiner(node, versions, buckets, writer, partLists);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);

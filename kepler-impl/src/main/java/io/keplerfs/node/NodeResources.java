@@ -14,6 +14,7 @@ import io.keplerfs.settings.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -40,6 +41,8 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
     private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
     /** Small reads that are on their way at the same time. Half of what another node accepts. */
     private static final int SMALL_READS = 128;
+    /** A smaller file would save little beside the metadata of its row. */
+    private static final int COMPRESS_FROM_BYTES = 1024;
 
     private static final Logger log = LoggerFactory.getLogger(NodeResources.class);
 
@@ -95,6 +98,7 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
         return new NodeContext.Limits(
                 options.find(Settings.INLINE_LIMIT).orElse(Settings.SMALL_INLINE_BYTES),
                 options.inlineLimitBytes(),
+                options.compress() ? OptionalInt.of(COMPRESS_FROM_BYTES) : OptionalInt.empty(),
                 new ChunkBufferPool(chunk, buffers, temporary),
                 new Semaphore(buffers),
                 new AsyncSemaphore(

@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -131,6 +132,7 @@ class HugeFileTest {
         NodeContext.Limits large = new NodeContext.Limits(
                 small.smallBytes(),
                 small.mediumBytes(),
+                OptionalInt.empty(),
                 new ChunkBufferPool(CHUNK, 8, VirtualNode.TEMPORARY),
                 small.readPermits(),
                 small.smallReads(),

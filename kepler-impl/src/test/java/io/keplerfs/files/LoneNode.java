@@ -19,6 +19,7 @@ import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,7 @@ public final class LoneNode {
                 new NodeContext.Limits(
                         10,
                         10,
+                        OptionalInt.empty(),
                         new ChunkBufferPool(VirtualNode.CHUNK, 1, VirtualNode.TEMPORARY),
                         new Semaphore(1),
                         new AsyncSemaphore(1, "too many reads"),

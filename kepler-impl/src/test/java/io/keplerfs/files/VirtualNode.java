@@ -173,6 +173,7 @@ public final class VirtualNode {
                     new NodeContext.Limits(
                             10,
                             10,
+                            OptionalInt.empty(),
                             new ChunkBufferPool(CHUNK, 64, TEMPORARY),
                             new Semaphore(64),
                             new AsyncSemaphore(64, "too many reads"),

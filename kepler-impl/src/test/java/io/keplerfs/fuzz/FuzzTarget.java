@@ -1,6 +1,7 @@
 package io.keplerfs.fuzz;
 
 import com.sun.management.ThreadMXBean;
+import io.keplerfs.files.format.InlineFuzz;
 import io.keplerfs.gateway.s3.browser.FormFuzz;
 import io.keplerfs.gateway.s3.policy.PolicyFuzz;
 import io.keplerfs.gateway.s3.protocol.XmlFuzz;
@@ -19,6 +20,7 @@ public enum FuzzTarget {
     POLICY(PolicyFuzz::seeds, PolicyFuzz::check),
     FORM(FormFuzz::seeds, FormFuzz::check),
     CHUNKED(ChunkedFuzz::seeds, ChunkedFuzz::check),
+    INLINE(InlineFuzz::seeds, InlineFuzz::check),
     WIRE(WireFuzz::seeds, WireFuzz::check);
 
     /** All that a check allocates counts, also its garbage. */

@@ -87,14 +87,23 @@ final class DiskCluster implements AutoCloseable {
 
     /** Changes one byte where the text occurs last in the commit log of a data directory with few files. */
     static void damageLog(Path directory, String text) throws IOException {
-        // Spare files lie beside the segment.
-        Path segment = MoreFiles.listFiles(directory.resolve("commitlog")).stream()
-                .filter(file -> file.toString().endsWith(".seg"))
-                .collect(MoreCollectors.onlyElement());
+        Path segment = segmentOf(directory);
         try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
             file.seek(Files.readString(segment, StandardCharsets.ISO_8859_1).lastIndexOf(text));
             file.write('?');
         }
+    }
+
+    static boolean logHas(Path directory, String text) throws IOException {
+        return Files.readString(segmentOf(directory), StandardCharsets.ISO_8859_1)
+                .contains(text);
+    }
+
+    private static Path segmentOf(Path directory) throws IOException {
+        // Spare files lie beside the segment.
+        return MoreFiles.listFiles(directory.resolve("commitlog")).stream()
+                .filter(file -> file.toString().endsWith(".seg"))
+                .collect(MoreCollectors.onlyElement());
     }
 
     static byte[] content(int seed, int chunks) {

@@ -43,6 +43,7 @@ public enum FormatLevel {
      *   <li>the weight 0 in gossip, for members that own no data. ded580ac drops each packet that names one
      *   <li>a delta in place of the value in {@code ACCEPT}, and the answer that an owner lacks its base
      *   <li>content of kind 6 in a manifest: a small file with its CRC
+     *   <li>content of kind 7 in a manifest: a compressed small file
      *   <li>{@code SYNC_PULL} without values, and the messages {@code SYNC_VALUES} and {@code SYNC_HURRY}
      *   <li>buckets with 512 shards. ded580ac would deliver a fast write to the wrong shard of a bucket that was made anew
      *   <li>encryption of files that do not come through S3. ded580ac would give their readers the cipher text

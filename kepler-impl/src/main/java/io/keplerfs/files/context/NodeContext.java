@@ -10,6 +10,7 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 
@@ -54,6 +55,7 @@ public record NodeContext(
      *
      * @param smallBytes largest file that is always stored within its manifest
      * @param mediumBytes largest file that an ordinary put stores within its manifest
+     * @param compressFromBytes smallest such file that is compressed. Empty if none is
      * @param uploadBuffers chunk buffers of all uploads
      * @param readPermits one permit per chunk that readers hold in memory
      * @param smallReads one permit per small read that is on its way
@@ -66,6 +68,7 @@ public record NodeContext(
     public record Limits(
             int smallBytes,
             int mediumBytes,
+            OptionalInt compressFromBytes,
             ChunkBufferPool uploadBuffers,
             Semaphore readPermits,
             AsyncSemaphore smallReads,

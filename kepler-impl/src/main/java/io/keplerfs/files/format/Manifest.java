@@ -1,5 +1,7 @@
 package io.keplerfs.files.format;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -50,6 +52,7 @@ import java.util.zip.CRC32C;
  *             4 joined   list of (chunk, uint its size, long bytes, uint chunks): index chunks, each with a list of segments
  *             5 inline   32 bytes SHA-256 of the content, bytes
  *             6 inline   32 bytes SHA-256, long CRC-32C, bytes (from level 3 on)
+ *             7 inline   32 bytes SHA-256, long CRC-32C, uint size, all of the plain content, bytes of {@link InlineCodec} (from level 3 on)
  * </pre>
  *
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
@@ -83,6 +86,7 @@ public record Manifest(
     private static final int JOINED_TREE = 4;
     private static final int HASHED_INLINE = 5;
     private static final int CRC_INLINE = 6;
+    private static final int COMPRESSED_INLINE = 7;
     private static final Content UNREAD = new Joined(List.of());
 
     /** The bytes, or where they are. */
@@ -95,11 +99,18 @@ public record Manifest(
      * A small file. The node that takes the put computes both checksums. Readers check the CRC, or the hash if there is none. Nobody
      * else refuses damage, so that a damaged file can be listed and replaced.
      *
-     * @param unchecked a range of an array that does not change. Its position is 0, and must not move
+     * @param unchecked the stored bytes, which may be compressed. A range of an array that does not change. Its position is 0, and must
+     *     not move
      * @param hash empty for files of earlier releases
      * @param crc CRC-32C, empty for files from before format level 3
+     * @param plainBytes size of the content if it is compressed. Both checksums are those of the plain content
      */
-    public record Inline(ByteBuffer unchecked, Optional<ChunkId> hash, OptionalInt crc) implements Content {
+    public record Inline(ByteBuffer unchecked, Optional<ChunkId> hash, OptionalInt crc, OptionalInt plainBytes)
+            implements Content {
+        public Inline(ByteBuffer plain, Optional<ChunkId> hash, OptionalInt crc) {
+            this(plain, hash, crc, OptionalInt.empty());
+        }
+
         public Inline(byte[] bytes) {
             this(
                     ByteBuffer.wrap(bytes),
@@ -113,12 +124,35 @@ public record Manifest(
             return OptionalInt.of((int) crc.getValue());
         }
 
+        /** The size of the plain content. */
         public int sizeBytes() {
-            return unchecked.remaining();
+            return plainBytes.orElse(unchecked.remaining());
         }
 
-        /** The same content as this level may store it. */
+        public boolean isCompressed() {
+            return plainBytes.isPresent();
+        }
+
+        /** A cheap guess whether {@link #compressed} is worth its time. */
+        public boolean mayShrink() {
+            return sizeBytes() <= InlineCodec.MOST_BYTES && !InlineCodec.looksRandom(unchecked);
+        }
+
+        /** Compresses plain content that has both checksums, if that saves a fifth. Needs format level 3. */
+        public Inline compressed() {
+            return InlineCodec.compress(unchecked)
+                    .map(bytes -> new Inline(bytes, hash, crc, OptionalInt.of(sizeBytes())))
+                    .orElse(this);
+        }
+
+        /** Empty if the compressed bytes are damaged. */
+        private Optional<Inline> decompressed() {
+            return InlineCodec.decompress(unchecked, sizeBytes()).map(bytes -> new Inline(bytes, hash, crc));
+        }
+
+        /** The same plain content as this level may store it. */
         public Inline at(FormatLevel level) {
+            checkState(!isCompressed(), "content is verified, and so decompressed, before it is written again");
             if (!level.has(FormatLevel.THREE) || hash.isEmpty()) {
                 return withoutCrc();
             }
@@ -127,40 +161,53 @@ public record Manifest(
 
         /** The same content for a reader that checks the hash. */
         public Inline withoutCrc() {
-            return new Inline(unchecked, hash, OptionalInt.empty());
+            return new Inline(unchecked, hash, OptionalInt.empty(), plainBytes);
         }
 
         /** The same content in an array that has little else. A version is read as a range of its whole history. */
+        @SuppressWarnings("ByteBufferBackingArray") // the length of the whole array is meant
         Inline detached() {
-            return unchecked.array().length <= 2 * sizeBytes()
+            int storedBytes = unchecked.remaining();
+            return unchecked.array().length <= 2 * storedBytes
                     ? this
                     : new Inline(
-                            ByteBuffer.allocate(sizeBytes())
+                            ByteBuffer.allocate(storedBytes)
                                     .put(unchecked.duplicate())
                                     .flip(),
                             hash,
-                            crc);
+                            crc,
+                            plainBytes);
         }
 
         /** Whether the content fits its hash, if it has one. */
         public boolean fitsHash() {
-            return hash.isEmpty() || hash.get().equals(ChunkId.of(unchecked));
+            return isCompressed()
+                    ? decompressed().filter(Inline::fitsHash).isPresent()
+                    : hash.isEmpty() || hash.get().equals(ChunkId.of(unchecked));
         }
 
-        private void check(FileInfo file) throws CorruptFileException {
-            if (crc.isPresent() ? !crc.equals(crcOf(unchecked)) : !fitsHash()) {
-                throw new CorruptFileException("the content of " + BucketNames.bucketOf(file.bucket()) + "/"
-                        + file.key() + " does not match its "
-                        + (crc.isPresent() ? "CRC-32C" : "SHA-256 " + hash.orElseThrow())
-                        + ". Read it through another node, and put it again");
+        /** Returns the plain content: this object itself, unless it is compressed. */
+        private Inline check(FileInfo file) throws CorruptFileException {
+            if (isCompressed()) {
+                Optional<Inline> plain = sizeBytes() == file.sizeBytes() ? decompressed() : Optional.empty();
+                return plain.orElseThrow(() -> damaged(file, "does not decompress to " + file.sizeBytes() + " bytes"))
+                        .check(file);
+            } else if (crc.isPresent() ? !crc.equals(crcOf(unchecked)) : !fitsHash()) {
+                throw damaged(
+                        file, "does not match its " + (crc.isPresent() ? "CRC-32C" : "SHA-256 " + hash.orElseThrow()));
             }
+            return this;
         }
 
-        /** Completes with this content, unless it is damaged. */
+        private static CorruptFileException damaged(FileInfo file, String how) {
+            return new CorruptFileException("the content of " + BucketNames.bucketOf(file.bucket()) + "/" + file.key()
+                    + " " + how + ". Read it through another node, and put it again");
+        }
+
+        /** Completes with the plain content, unless it is damaged. */
         public CompletableFuture<Inline> verified(FileInfo file) {
             try {
-                check(file);
-                return CompletableFuture.completedFuture(this);
+                return CompletableFuture.completedFuture(check(file));
             } catch (CorruptFileException damaged) {
                 return CompletableFuture.failedFuture(damaged);
             }
@@ -168,17 +215,20 @@ public record Manifest(
 
         /** Copies a range. Fails if the content is damaged. */
         public CompletableFuture<byte[]> read(FileInfo file, int offset, int length) {
-            int from = unchecked.arrayOffset() + Objects.checkFromIndexSize(offset, length, sizeBytes());
-            return verified(file).thenApply(sound -> Arrays.copyOfRange(unchecked.array(), from, from + length));
+            return verified(file).thenApply(sound -> {
+                ByteBuffer plain = sound.unchecked;
+                int from = plain.arrayOffset() + Objects.checkFromIndexSize(offset, length, plain.limit());
+                return Arrays.copyOfRange(plain.array(), from, from + length);
+            });
         }
 
         /** Returns a stream of a range. If the content is damaged, each read throws. */
         public InputStream stream(FileInfo file, int offset, int length) {
             try {
-                check(file);
+                ByteBuffer plain = check(file).unchecked;
                 return new ByteArrayInputStream(
-                        unchecked.array(),
-                        unchecked.arrayOffset() + Objects.checkFromIndexSize(offset, length, sizeBytes()),
+                        plain.array(),
+                        plain.arrayOffset() + Objects.checkFromIndexSize(offset, length, plain.limit()),
                         length);
             } catch (CorruptFileException damaged) {
                 return new InputStream() {
@@ -233,7 +283,11 @@ public record Manifest(
 
     /** Writes nothing for a marker. */
     WireWriter writeContent(WireWriter out) {
-        if (content instanceof Inline inline) {
+        if (content instanceof Inline inline && inline.isCompressed()) {
+            out.u8(COMPRESSED_INLINE).chunk(inline.hash().orElseThrow());
+            out.int64(Integer.toUnsignedLong(inline.crc().orElseThrow()));
+            out.uint(inline.sizeBytes()).bytes(inline.unchecked());
+        } else if (content instanceof Inline inline) {
             out.u8(inline.crc().isPresent() ? CRC_INLINE : inline.hash().isPresent() ? HASHED_INLINE : INLINE);
             inline.hash().ifPresent(out::chunk);
             inline.crc().ifPresent(crc -> out.int64(Integer.toUnsignedLong(crc)));
@@ -327,6 +381,12 @@ public record Manifest(
                 ChunkId hash = in.chunk();
                 OptionalInt crc = kind == CRC_INLINE ? OptionalInt.of((int) in.int64()) : OptionalInt.empty();
                 yield new Inline(in.view(), Optional.of(hash), crc);
+            }
+            case COMPRESSED_INLINE -> {
+                ChunkId hash = in.chunk();
+                OptionalInt crc = OptionalInt.of((int) in.int64());
+                OptionalInt plainBytes = OptionalInt.of(in.uint());
+                yield new Inline(in.view(), Optional.of(hash), crc, plainBytes);
             }
             case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
             case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));

@@ -31,6 +31,7 @@ import java.util.function.Function;
 public record FileWriter(
         Loop loop,
         InlineFiles inline,
+        InlineCompression compression,
         Registers registers,
         CurrentVersionReader versions,
         RoomCheck room,
@@ -132,17 +133,15 @@ public record FileWriter(
                                 register,
                                 content.sizeBytes(),
                                 options,
-                                () -> putInline(register, content, options, version, patience))));
+                                () -> compression
+                                        .toStore(content)
+                                        .thenCompose(
+                                                stored -> putInline(register, stored, options, version, patience)))));
     }
 
     private CompletableFuture<FileInfo> putInline(
             RegisterKey register, Manifest.Inline content, PutOptions options, VersionId version, Patience patience) {
-        Manifest manifest = Manifest.of(
-                version,
-                content.sizeBytes(),
-                loop,
-                options,
-                content.at(versions.views().level()));
+        Manifest manifest = Manifest.of(version, content.sizeBytes(), loop, options, content);
         if (options.durability() == Durability.FAST) {
             return FileCommitter.confirm(register, patience)
                     .thenCompose(waits -> committer.putFast(register, version, manifest, options, List.of(), Set.of()));

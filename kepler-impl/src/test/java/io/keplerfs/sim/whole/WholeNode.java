@@ -78,6 +78,8 @@ final class WholeNode {
     Release release = Release.THIS;
     /** Set before the first start. A node without data has only one life. */
     boolean ownsData = true;
+    /** For the next start. */
+    boolean compresses;
 
     /** The member whose label it has from the next start on. */
     WholeNode labelOf = this;
@@ -195,6 +197,7 @@ final class WholeNode {
         NodeContext.Limits limits = new NodeContext.Limits(
                 INLINE,
                 INLINE,
+                compresses ? OptionalInt.of(0) : OptionalInt.empty(),
                 new ChunkBufferPool(CHUNK, BUFFERS, Path.of(System.getProperty("java.io.tmpdir"))),
                 new Semaphore(BUFFERS),
                 new AsyncSemaphore(BUFFERS, "too many reads"),
