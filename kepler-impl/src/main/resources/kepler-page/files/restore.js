@@ -39,8 +39,8 @@ async function copyBack(version, shown, isDeleted) {
 /** While versioning is suspended, a restore can cost a version. */
 async function isSafeOrWanted(bucket) {
   const { versioning } = await loadSettings(bucket);
-  const text = 'This bucket keeps no new versions. A restore replaces for good the version of a file that was written '
-    + 'while it kept none.';
+  const text = 'This bucket keeps no new versions. A restore permanently replaces the version of a file '
+    + 'that was written while it kept none.';
   return versioning === 'on' || ask(Question, { title: 'Restore all the same?', text, action: 'Restore' });
 }
 

@@ -3,7 +3,7 @@ const SENTENCES = {
   'unreachable': () => 'The node does not answer.',
   'unavailable': () => 'Too few nodes answer; nothing was changed.',
   'indeterminate': () => 'Sent, not yet confirmed.',
-  'no-space': () => 'Too many disks are full. Make room, then try again.',
+  'no-space': () => 'Too many disks are full. Free some space, then try again.',
   'precondition-failed': () => 'Somebody else wrote this file in the meantime.',
   'corrupt': () => 'Every reachable copy of a part of this file is damaged. '
     + 'Bring back a node that is away, or upload it again.',
@@ -17,7 +17,7 @@ function forbidden({ right, detail }) {
   const bucket = detail.match(/for bucket '(.*?)'/)?.[1];
   const where = bucket ? `“${bucket}”` : 'every bucket';
   const action = { operate: 'operate the cluster', buckets: `create ${where}` }[right] ?? `${right} in ${where}`;
-  return right && `Your key may not do this. It lacks the right to ${action}: kepler access change`;
+  return right && `Your key may not do this. It lacks the permission to ${action}: kepler access change`;
 }
 
 function unauthorized({ detail }) {

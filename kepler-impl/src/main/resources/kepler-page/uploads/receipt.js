@@ -17,7 +17,7 @@ const confirmed = new WeakMap();
 
 async function countCopies(file, signal) {
   const { name, chunks, isComplete } = await inTurn(() => loadCopies(file, signal));
-  if (!isComplete) throw new Error('the file has too many chunks to count their copies');
+  if (!isComplete) throw new Error('the file has too many chunks to count their replicas');
   return Math.min(...[name, ...chunks].map(part => liveCopies(part).length));
 }
 

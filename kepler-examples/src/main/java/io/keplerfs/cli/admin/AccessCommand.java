@@ -79,7 +79,7 @@ public final class AccessCommand extends ClusterCommand {
                 show(List.of(keys.change(id, flags.options(id, name, Optional.of(keys.get(id))))), output()));
     }
 
-    @Command(name = "remove", description = "Removes a key. 'change' takes single rights away.")
+    @Command(name = "remove", description = "Removes a key. 'change' revokes single permissions.")
     int remove(@Parameters(paramLabel = "ID", description = "The id of the key.") String id) throws IOException {
         return withKeys(keys -> {
             keys.remove(id);

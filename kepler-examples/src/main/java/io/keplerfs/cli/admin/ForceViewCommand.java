@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "force-view",
         description = {
-            "LOSES DATA. Continues with the surviving nodes after a majority was lost for good.",
+            "LOSES DATA. Continues with the surviving nodes after a majority was permanently lost.",
             "Every write without a replica on the survivors is lost, even if it was acknowledged. Lost nodes that "
                     + "return join as "
                     + "new members.",

@@ -26,7 +26,7 @@ public final class RbCommand extends ClientCommand {
 
     @Option(
             names = "--force",
-            description = "First remove all files, versions, conflicts and unfinished uploads for good.")
+            description = "First remove all files, versions, conflicts and unfinished uploads permanently.")
     private boolean force;
 
     @Option(

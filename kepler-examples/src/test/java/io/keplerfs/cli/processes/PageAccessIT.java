@@ -129,10 +129,11 @@ class PageAccessIT {
                 .awaitText(".copies", "Small files are kept")
                 .drop(large);
         browser.awaitText(
-                ".failed", "Your key may not do this. It lacks the right to write in “reports”: kepler access change");
+                ".failed",
+                "Your key may not do this. It lacks the permission to write in “reports”: kepler access change");
         assertThat(browser.text(".buckets a")).isEqualTo("inbox reports");
 
-        browser.click("Cancel large.bin").click("inbox").awaitText(".empty", "lacks the right to read in “inbox”");
+        browser.click("Cancel large.bin").click("inbox").awaitText(".empty", "lacks the permission to read in “inbox”");
         browser.drop(large).click("Keep both").awaitText(".uploads", "Safe on 1 disk");
         assertThat(cluster.bucket("inbox").find("large.bin").orElseThrow().sizeBytes())
                 .isOne();

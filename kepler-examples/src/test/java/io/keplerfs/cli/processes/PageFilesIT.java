@@ -386,7 +386,7 @@ class PageFilesIT {
         problem.set("unavailable");
         browser.awaitText(".sending", "Too few nodes answer; nothing was changed. Trying again in");
         problem.set("no-space");
-        browser.awaitText(".failed", "Too many disks are full. Make room, then try again.")
+        browser.awaitText(".failed", "Too many disks are full. Free some space, then try again.")
                 .audit("files-failed");
         problem.set("internal");
         browser.click("Try a.txt again").awaitText(".failed", "The node made a mistake. Its log has more under 5f0c.");

@@ -147,7 +147,7 @@ class PageOperatingIT {
                 .click("Skip");
         cluster.changeBucket("drafts", settings -> settings.withVersioning(Versioning.SUSPENDED));
         browser.clickOn(".versions li:nth-child(2) .quiet")
-                .awaitText("dialog", "replaces for good")
+                .awaitText("dialog", "permanently replaces")
                 .click("Restore")
                 .awaitText("pre", "55555");
     }
