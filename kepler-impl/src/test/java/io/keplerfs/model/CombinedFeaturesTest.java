@@ -2,6 +2,7 @@ package io.keplerfs.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.files.format.SmallFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Combines versions, lifecycle, quota, mirror, webhook, restore and sync on five nodes, while nodes are lost and objects vanish at the
+ * Combines versions, lifecycle, quota, mirror, webhook, restore, sync and compression on five nodes, while nodes are lost and objects vanish at the
  * target. Each operation that reports success must agree with the {@link Model}.
  *
  * <p>{@code -Dseed} chooses the operations and faults, and {@code -Drounds} their number. Threads and clocks are real, so a seed does
@@ -34,6 +35,8 @@ class CombinedFeaturesTest {
         try (Deployment deployment = new Deployment(SEED % 2 == 0)) {
             deployment.createBucket();
             FileSteps files = new FileSteps(deployment, model);
+            // Random puts may leave no compressed version.
+            files.put(deployment.nodes.node(1).cluster(), "text", new Content(SmallFiles.text(SEED, 10_000)));
             FolderSteps folders = new FolderSteps(deployment, model, files, work);
             BackupDrill backup = new BackupDrill(deployment, model);
             for (int round = 0; round < ROUNDS; round++) {
@@ -48,6 +51,7 @@ class CombinedFeaturesTest {
             }
             files.awaitExpiry();
             files.checkVersions();
+            assertThat(files.countCompressed()).as("compressed versions").isPositive();
             run(deployment, folders::syncDown);
         }
     }

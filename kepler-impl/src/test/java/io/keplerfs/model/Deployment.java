@@ -27,9 +27,10 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
 
-/** Five nodes with one bucket, the site of its mirror, and the receiver of its webhook. At most one node has a fault at a time. */
+/** Five nodes with one bucket, the site of its mirror, and the receiver of its webhook. All but one compress. At most one node has a fault at a time. */
 final class Deployment implements AutoCloseable {
     static final String BUCKET = "files";
     static final int CHUNK_BYTES = 256 << 10;
@@ -50,13 +51,18 @@ final class Deployment implements AutoCloseable {
 
     /** @param overS3 whether the mirror reaches its site over S3, or over the native API */
     Deployment(boolean overS3) throws IOException, InterruptedException {
-        site = KeplerTestCluster.start(1, options -> withS3(options).httpPort(0));
+        site = KeplerTestCluster.start(1, options -> withS3(options).httpPort(0).compress(true));
         target = overS3
                 ? Target.s3("offsite", site.node(0).s3Uri().orElseThrow().toString(), KEY_ID, SECRET)
                 : Target.kepler("offsite", site.node(0).httpUri().orElseThrow().toString(), KEY_ID, SECRET);
         List<Target> targets = List.of(target, Target.webhook("hook", receiver.url(), SECRET));
+        AtomicInteger made = new AtomicInteger();
         nodes = KeplerTestCluster.start(
-                NODES, options -> withS3(options).chunkSizeBytes(CHUNK_BYTES).targets(targets));
+                NODES,
+                options -> withS3(options)
+                        .chunkSizeBytes(CHUNK_BYTES)
+                        .targets(targets)
+                        .compress(made.getAndIncrement() > 0));
     }
 
     private static KeplerOptions.Builder withS3(KeplerOptions.Builder options) {

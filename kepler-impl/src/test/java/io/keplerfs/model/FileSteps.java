@@ -17,8 +17,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.files.format.SmallFiles;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -110,6 +112,17 @@ record FileSteps(Deployment deployment, Model model) {
                 assertThat(found).as("%s %s", file.key(), file.version()).hasValue(version.content());
             }
         }
+    }
+
+    /** Counts the versions that are stored compressed, of those that no lifecycle rule covers. */
+    long countCompressed() {
+        Versions versions = deployment.bucket().versions();
+        return model.versions.stream()
+                .map(Model.Version::file)
+                .filter(file -> !file.key().startsWith(Model.EXPIRING))
+                .map(file -> insist(() -> versions.snapshot(file.key(), file.version(), GetOptions.defaults())))
+                .filter(SmallFiles::isCompressed)
+                .count();
     }
 
     private static Optional<Content> read(Bucket bucket, FileInfo file) throws IOException {

@@ -15,8 +15,12 @@ final class ContentGenerator {
     private static final int RARE = 24;
 
     private static final int MAX_CHUNKS = 4;
+    private static final int REPEATED_BYTES = 4;
 
     private final byte[][] blocks = new byte[COMMON + RARE][WholeNode.CHUNK];
+
+    /** Whether small files repeat a few bytes, so that most of them compress. It changes no random draw. */
+    boolean repeats;
 
     ContentGenerator() {
         Random same = new Random(7);
@@ -25,7 +29,11 @@ final class ContentGenerator {
 
     byte[] draw(SplittableRandom random) {
         if (random.nextInt(3) == 0) {
-            return Arrays.copyOf(blocks[random.nextInt(COMMON)], random.nextInt(WholeNode.INLINE));
+            byte[] small = Arrays.copyOf(blocks[random.nextInt(COMMON)], random.nextInt(WholeNode.INLINE));
+            for (int i = REPEATED_BYTES; repeats && i < small.length; i++) {
+                small[i] = small[i - REPEATED_BYTES];
+            }
+            return small;
         }
         int chunks = random.nextInt(1, MAX_CHUNKS + 1);
         boolean rare = random.nextBoolean();

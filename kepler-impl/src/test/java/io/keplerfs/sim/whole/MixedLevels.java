@@ -5,10 +5,14 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.SmallFiles;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
@@ -175,6 +179,17 @@ final class MixedLevels {
             world.violation(
                     "the old release can open the disk of " + node.name() + ", which has a view of a later level");
         }
+        if (node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
+                .anyMatch(MixedLevels::isCompressed)) {
+            world.violation("the old release can open the disk of " + node.name() + ", which has a compressed file");
+        }
+    }
+
+    private static boolean isCompressed(RegisterRow row) {
+        return BucketRecord.holdsManifest(row.key())
+                && StoredVersion.newest(RegisterValue.decode(row.value()))
+                        .filter(version -> SmallFiles.isCompressed(version.manifest()))
+                        .isPresent();
     }
 
     /**

@@ -28,7 +28,7 @@ class MixedLevelsTest {
         Map<String, Long> faults = new TreeMap<>();
         List<String> failures = new ArrayList<>();
         for (long seed = Math.max(0, SEED); seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
-            WholeSimulation world = new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE);
+            WholeSimulation world = new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE).withCompression();
             for (String violation : violations(world, new Release(release, 1, newestLevel))) {
                 failures.add("replay with -Plong -Dtest=MixedLevelsTest -Dseed=" + seed + ": " + violation);
             }

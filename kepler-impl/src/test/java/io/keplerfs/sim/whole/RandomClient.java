@@ -18,6 +18,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.files.format.SmallFiles;
 import io.keplerfs.sim.whole.KeyHistory.Call;
 import io.keplerfs.sim.whole.KeyHistory.Kind;
 import io.keplerfs.sim.whole.KeyHistory.Result;
@@ -274,6 +275,9 @@ final class RandomClient {
             if (known) {
                 call.seen = WholeSimulation.opOf(found.join().info());
                 world.remember(found.join().info());
+                if (SmallFiles.isCompressed(found.join())) {
+                    world.count(WholeSimulation.READ_COMPRESSED);
+                }
             } else if (failure instanceof NotFoundException) {
                 call.seen = KeyHistory.ABSENT;
             }

@@ -12,6 +12,9 @@ import org.slf4j.LoggerFactory;
 
 /** Runs seeds of {@link WholeSimulation} one after the other and sums up their operations and faults. */
 final class SeedRuns {
+    /** Without {@code -Dcompress=true}, only odd seeds run with compression. */
+    private static final boolean ALL_COMPRESS = Boolean.getBoolean("compress");
+
     private final Map<String, Long> outcomes = new TreeMap<>();
     private final Map<String, Long> faults = new TreeMap<>();
     private final List<String> failures = new ArrayList<>();
@@ -34,7 +37,7 @@ final class SeedRuns {
 
     void run(long seed, Duration length, boolean printEvents) {
         WholeSimulation simulation = new WholeSimulation(seed, length, PlantedNodeBug.NONE);
-        List<String> violations = simulation.run();
+        List<String> violations = (ALL_COMPRESS || seed % 2 != 0 ? simulation.withCompression() : simulation).run();
         seeds++;
         virtualSeconds += simulation.loop().nowNanos() / 1_000_000_000;
         views += simulation.epochs();
@@ -46,7 +49,8 @@ final class SeedRuns {
         }
         if (!violations.isEmpty()) {
             failures.add("seed " + seed + ", replay with -Plong -Dtest=WholeNodeTest -Dseed=" + seed + " -Dseconds="
-                    + length.toSeconds() + ": " + String.join("; ", violations));
+                    + length.toSeconds() + (ALL_COMPRESS ? " -Dcompress=true" : "") + ": "
+                    + String.join("; ", violations));
         }
     }
 
@@ -66,6 +70,11 @@ final class SeedRuns {
     /** Returns one line for each seed that failed. */
     List<String> failures() {
         return failures;
+    }
+
+    /** Whether a client has read a file that was stored compressed. */
+    boolean hasCompressed() {
+        return outcomes.containsKey(WholeSimulation.READ_COMPRESSED);
     }
 
     void print() {

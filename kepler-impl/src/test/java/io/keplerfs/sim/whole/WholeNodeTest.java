@@ -32,6 +32,9 @@ class WholeNodeTest {
         runs.print();
 
         assertThat(runs.failures()).isEmpty();
+        assertThat(runs.hasCompressed() || SEED >= 0 || SEEDS < 2)
+                .as("a file was compressed")
+                .isTrue();
     }
 
     /** Replays a seed that once renewed an overwritten fast write for ever, while every later task waited. */

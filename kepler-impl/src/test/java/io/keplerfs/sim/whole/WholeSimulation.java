@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 final class WholeSimulation {
     static final int REPLICATION = 3;
     static final String BUCKET = "files";
+    static final String READ_COMPRESSED = "COMPRESSED FILE READ";
     private static final int MAX_NODES = 6;
     private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
     private static final int KEYS = 4;
@@ -129,11 +130,26 @@ final class WholeSimulation {
         }
     }
 
+    /** Makes small files compressible, and lets two of three nodes compress them. Call before {@link #run}. */
+    WholeSimulation withCompression() {
+        contents.repeats = true;
+        for (int number = 0; number < nodes.size(); number++) {
+            nodes.get(number).compresses = compresses(number);
+        }
+        return this;
+    }
+
+    private boolean compresses(int nodeNumber) {
+        return contents.repeats && nodeNumber % 3 != 2;
+    }
+
     private WholeNode newNode(int number) {
-        return new WholeNode(
+        WholeNode node = new WholeNode(
                 new WholeNode.World(loop, trace, network, membership, faults, bug, EVICT_AFTER, CONFLICTS_KEPT, nodes),
                 number,
                 number == 0);
+        node.compresses = compresses(number);
+        return node;
     }
 
     /** Starts a member without data, which clients call like any other node. */
