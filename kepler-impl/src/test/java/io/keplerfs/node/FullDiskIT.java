@@ -45,6 +45,7 @@ class FullDiskIT {
     private static final int CHUNKS_PER_FILE = 16;
 
     private static final int MORE_THAN_CAPACITY = 80;
+    private static final String SPARE_FOR_CLEANING = "data/commitlog/spare-for-cleaning";
     private static final RetentionTimes AGES = new RetentionTimes(
             Duration.ofMillis(500),
             Duration.ofDays(1),
@@ -167,36 +168,62 @@ class FullDiskIT {
     @Test
     void deletedSmallFilesReturnTheirSpaceOnADiskWithoutAFreeByte() throws Exception {
         try (DiskCluster cluster = new DiskCluster(List.of(small.resolve("data")), AGES)) {
-            for (int i = 0; i < 200; i++) {
-                cluster.bucket(0).put(key(i), new byte[16_000]);
-            }
-            await().atMost(DiskCluster.PATIENCE)
-                    .until(() -> small.resolve("data/commitlog/spare-for-cleaning")
-                                            .toFile()
-                                            .length()
-                                    > 1 << 20
-                            && Files.exists(small.resolve("data/commitlog/spare")));
-            Path oldestSegment;
-            try (Stream<Path> files = Files.list(small.resolve("data/commitlog"))) {
-                oldestSegment = files.sorted().findFirst().orElseThrow();
-            }
+            Path oldestSegment = putSmallFiles(cluster);
             takeEverything(small.resolve("intruder"));
 
-            for (int i = 0; i < 199; i++) {
-                if (i == 16) {
-                    // To clean a segment that is nearly all alive leaves least room for the checkpoint.
-                    await().atMost(DiskCluster.PATIENCE).until(() -> !Files.exists(oldestSegment));
-                }
-                String key = key(i * 7 % 199);
-                // When the spare room is used up, a delete must wait for the cleaner.
-                await().pollDelay(Duration.ZERO)
-                        .atMost(DiskCluster.PATIENCE)
-                        .ignoreExceptionsInstanceOf(KeplerException.class)
-                        .untilAsserted(() -> cluster.bucket(0).delete(key));
-            }
+            deleteSmallFiles(cluster, 0, 16);
+            // To clean a segment that is nearly all alive leaves least room for the checkpoint.
+            await().atMost(DiskCluster.PATIENCE).until(() -> !Files.exists(oldestSegment));
+            deleteSmallFiles(cluster, 16, 199);
 
             await().atMost(DiskCluster.PATIENCE).until(() -> small.toFile().getUsableSpace() > 1 << 20);
             assertThat(cluster.read(0, key(199))).hasSize(16_000);
+        }
+    }
+
+    @Test
+    void theCleanerLeavesRoomForRowsThatWereWrittenJustBeforeTheDiskFilledUp() throws Exception {
+        try (DiskCluster cluster = new DiskCluster(List.of(small.resolve("data")), AGES)) {
+            Path oldestSegment = putSmallFiles(cluster);
+            // The node is never idle meanwhile, so it takes no checkpoint.
+            for (int i = 0; i < 230; i++) {
+                cluster.bucket(0).put(i + "x".repeat(600), new byte[1]);
+            }
+            takeEverything(small.resolve("intruder"));
+
+            deleteSmallFiles(cluster, 0, 16);
+            await().atMost(DiskCluster.PATIENCE)
+                    .until(() -> !Files.exists(small.resolve(SPARE_FOR_CLEANING)) || !Files.exists(oldestSegment));
+            await().atMost(DiskCluster.PATIENCE)
+                    .until(() -> small.resolve("data/meta.db").toFile().length() > 1 << 19);
+            deleteSmallFiles(cluster, 16, 199);
+
+            await().atMost(DiskCluster.PATIENCE).until(() -> !Files.exists(oldestSegment));
+            assertThat(cluster.read(0, key(199))).hasSize(16_000);
+        }
+    }
+
+    /** Returns the oldest segment of the commit log, once the node holds its spare room. */
+    private Path putSmallFiles(DiskCluster cluster) throws IOException {
+        for (int i = 0; i < 200; i++) {
+            cluster.bucket(0).put(key(i), new byte[16_000]);
+        }
+        await().atMost(DiskCluster.PATIENCE)
+                .until(() -> small.resolve(SPARE_FOR_CLEANING).toFile().length() == 3 << 20
+                        && Files.exists(small.resolve("data/commitlog/spare")));
+        try (Stream<Path> files = Files.list(small.resolve("data/commitlog"))) {
+            return files.sorted().findFirst().orElseThrow();
+        }
+    }
+
+    private static void deleteSmallFiles(DiskCluster cluster, int from, int to) {
+        for (int i = from; i < to; i++) {
+            String key = key(i * 7 % 199);
+            // When the spare room is used up, a delete must wait for the cleaner.
+            await().pollDelay(Duration.ZERO)
+                    .atMost(DiskCluster.PATIENCE)
+                    .ignoreExceptionsInstanceOf(KeplerException.class)
+                    .untilAsserted(() -> cluster.bucket(0).delete(key));
         }
     }
 

@@ -86,6 +86,8 @@ final class LogCleaner {
 
     private record Found(LogEntry entry, LogSpan span) {}
 
+    private record Candidate(long segment, long liveBytes) {}
+
     LogCleaner(Path root, Disk disk, MetadataDatabase metadata, CommitLog commitLog) {
         this.root = root;
         this.disk = disk;
@@ -119,12 +121,16 @@ final class LogCleaner {
         if (++runs % RUNS_TO_FORGET == 0) {
             otherBytes.clear();
         }
-        List<Long> chosen = emptied.isEmpty() ? choose() : List.of();
+        List<Candidate> chosen = emptied.isEmpty() ? fitting(candidates()) : List.of();
         if (chosen.size() + emptied.size() > 0 && disk.freeBytes(root) < spare.bytes()) {
             spare.release();
+            // The rows that meta.db lacks get their room first. If moved values took it, no checkpoint could ever free
+            // a segment.
+            metadata.checkpoint();
+            chosen = fitting(chosen);
         }
-        for (long segment : chosen) {
-            empty(segment);
+        for (Candidate candidate : chosen) {
+            empty(candidate.segment());
         }
         if (!emptied.isEmpty()) {
             deleteEmptied();
@@ -140,8 +146,8 @@ final class LogCleaner {
         return metadata.read(snapshot -> snapshot.tables().values().liveBytes());
     }
 
-    /** The segments that gain most, as far as the disk has room for their values. */
-    private List<Long> choose() throws IOException {
+    /** The segments that are worth cleaning, those that gain most first. */
+    private List<Candidate> candidates() throws IOException {
         Store.Usage usage = new Store.Usage(0, 0, disk.freeBytes(root), disk.totalBytes(root));
         NavigableMap<Long, Long> sizes = new TreeMap<>(commitLog.sizes());
         if (sizes.lastEntry().getValue() < commitLog.segmentBytes() / 8
@@ -154,15 +160,21 @@ final class LogCleaner {
         sizes.entrySet()
                 .removeIf(it -> !isWorthIt(it.getKey(), it.getValue(), live.getOrDefault(it.getKey(), 0L), usage));
 
-        List<Long> best = new ArrayList<>(sizes.keySet());
-        best.sort(Comparator.comparing(segment -> live.getOrDefault(segment, 0L)));
-        long room = Math.max(usage.freeBytes(), spare.heldBytes()) / 3 * 2;
+        return sizes.keySet().stream()
+                .map(segment -> new Candidate(segment, live.getOrDefault(segment, 0L)))
+                .sorted(Comparator.comparingLong(Candidate::liveBytes))
+                .toList();
+    }
+
+    /** The first candidates, as far as the disk has room for their values. */
+    private List<Candidate> fitting(List<Candidate> candidates) {
+        long room = Math.max(disk.freeBytes(root), spare.heldBytes()) / 3 * 2;
         int count = 0;
-        for (long segment : best) {
-            room -= live.getOrDefault(segment, 0L);
+        for (Candidate candidate : candidates) {
+            room -= candidate.liveBytes();
             count += room >= 0 && count < SEGMENTS_AT_ONCE ? 1 : 0;
         }
-        return best.subList(0, count);
+        return candidates.subList(0, count);
     }
 
     /** The fuller the disk is, the more the cleaner copies for a byte that it gains. */

@@ -26,9 +26,13 @@ public record SpareFile(Path root, Disk disk, String name, long bytes) {
         return new SpareFile(root, disk, "spare", Store.Usage.reserveBytes(disk.totalBytes(root)) / 16);
     }
 
-    /** Room for the values of a segment, and half as much for a checkpoint. The writer cannot use it up, or no space would ever come back. */
+    /**
+     * Room for the values of a segment, and half as much for a checkpoint. A small disk has small segments but no smaller rows, so its
+     * checkpoint gets more. The writer cannot use it up, or no space would ever come back.
+     */
     public static SpareFile forCleaner(Path root, Disk disk, long segmentBytes) {
-        return new SpareFile(root, disk, "spare-for-cleaning", segmentBytes / 2 * 3);
+        long checkpoint = Math.max(segmentBytes / 2, Math.min(2 * segmentBytes, 2L << 20));
+        return new SpareFile(root, disk, "spare-for-cleaning", segmentBytes + checkpoint);
     }
 
     /**
