@@ -54,7 +54,7 @@ final class Demo {
         output.line("node-a and node-b run in this process, node-c in process " + cluster.startC()
                 + ", which will be killed");
         cluster.awaitSettled(START_TIMEOUT);
-        output.line("the three nodes form a cluster and keep three copies of each file: "
+        output.line("the three nodes form a cluster and keep three replicas of each file: "
                 + String.join("  ", cluster.urls()));
         cluster.a().createBucket(BUCKET);
     }

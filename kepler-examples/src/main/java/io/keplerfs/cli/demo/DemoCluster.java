@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the nodes of the demo in three zones. All but node-a and node-b have their own process, so that they can be killed. */
@@ -145,12 +146,16 @@ final class DemoCluster implements AutoCloseable {
 
     /** Waits until all nodes are alive, the view has settled, and no copy is queued. */
     void awaitSettled(Duration timeout) throws IOException, InterruptedException {
-        new TimedWait(output, timeout).until("three members alive, ownership settled, queues empty", () -> {
+        new TimedWait(output, timeout).until("the three nodes to be in sync", () -> {
             if (processC != null && !processC.isAlive()) {
                 throw new IOException(
                         "the process of node-c has ended. See its log: " + directory.resolve("node-c.log"));
             }
-            return missing(a()) + missing(b()) + missing(c());
+            return Stream.of(a(), b(), c())
+                    .map(DemoCluster::missing)
+                    .filter(reason -> !reason.isEmpty())
+                    .findFirst()
+                    .orElse("");
         });
     }
 
@@ -161,12 +166,15 @@ final class DemoCluster implements AutoCloseable {
             long present = status.members().stream()
                     .filter(member -> member.state() == MemberState.ALIVE && member.owner())
                     .count();
-            return present == FIRST_NODES && status.settled() && status.queued() == 0
-                    ? ""
-                    : label(status) + " sees " + present + " of " + FIRST_NODES + " owners alive"
-                            + (status.settled() ? "" : ", ownership moving") + ", " + status.queued() + " queued; ";
+            if (present != FIRST_NODES) {
+                return label(status) + " sees " + present + " of " + FIRST_NODES + " nodes";
+            }
+            if (!status.settled()) {
+                return "ownership is moving";
+            }
+            return status.queued() == 0 ? "" : label(status) + " has " + status.queued() + " left in its queue";
         } catch (KeplerException notYet) {
-            return notYet.getMessage() + "; ";
+            return "a node does not respond yet (" + notYet.getMessage() + ")";
         }
     }
 

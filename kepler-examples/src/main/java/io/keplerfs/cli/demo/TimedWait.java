@@ -39,7 +39,7 @@ final class TimedWait {
             }
             if (now - nextNote >= 0) {
                 nextNote = now + NOTE_NANOS;
-                output.note("waiting for " + what + " since " + Amounts.seconds(now - started) + " (" + missing + ")");
+                output.note("waiting for " + what + ", " + Amounts.seconds(now - started) + " so far: " + missing);
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             missing = check.missing();
