@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param owner true if the agreed view gives the node data to store. False while it is being drained
  * @param ringShare part of all copies that the node stores. The parts of all members add up to 1
  * @param chunks number of chunks on its disk, -1 if the node did not answer
- * @param bytesUsed bytes of these chunks, and of the manifests, which hold the content of small files. -1 if the node did not answer
+ * @param bytesUsed bytes on disk of these chunks, and of the manifests, which hold the content of small files. -1 if the node did not answer
  * @param contact direct contact of the answering node with this one. Empty for the answering node itself and before the
  *     first contact
  */

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { callOnce } from '../net/api.js';
 import { may } from '../net/rights.js';
 import { Question } from '../ui/dialogs.js';
-import { duration, number } from '../ui/format.js';
+import { bytes, duration, number } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Chart, TRAFFIC_LINES } from './charts.js';
@@ -41,7 +41,7 @@ export const NodeDetails = ({ state, member, close }) => html`
     </div>
   </div>`;
 
-function factsOf({ id, address, version, weight, chunks, contact }, { self, upgrade }) {
+function factsOf({ id, address, version, weight, chunks, contact, compression }, { self, upgrade }) {
   const announced = upgrade?.members.find(member => member.id === id);
   const silentSeconds = id === self ? 0 : contact?.sinceHeardMillis / 1000;
   return {
@@ -49,9 +49,16 @@ function factsOf({ id, address, version, weight, chunks, contact }, { self, upgr
     'Release': (announced && releaseOf(announced)) ?? version,
     'Weight': weight,
     'Chunks': chunks >= 0 && number(chunks),
+    ...compression && { 'Compression': compressionOf(compression) },
     'Last heard': silentSeconds < 2 ? 'just now' : contact && `${duration(silentSeconds)} ago`,
     'Round trip': contact?.roundTripMicros && `${(contact.roundTripMicros / 1000).toFixed(2)} ms`,
   };
+}
+
+function compressionOf({ savedBytes, pendingBytes, obstacle, progress }) {
+  const pending = pendingBytes > 0 && `${bytes(pendingBytes)} pending`;
+  const state = progress.state !== 'waiting' && progress.state;
+  return [`${bytes(savedBytes)} saved`, pending, obstacle || state].filter(Boolean).join(', ');
 }
 
 function Action({ member }) {

@@ -1,6 +1,6 @@
 // The table of nodes. It has all the facts of the ring.
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { byName, percent, plural } from '../ui/format.js';
+import { byName, bytes, percent, plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Spacer, rowHeight, useVisibleRows } from '../ui/visible-rows.js';
 import { Icon } from '../ui/widgets.js';
@@ -36,11 +36,20 @@ export function Nodes({ state, chosen, toggle }) {
     <section class="nodes ${isLong ? 'long' : ''}" aria-labelledby="nodes-title">
       <header>
         <h2 id="nodes-title">${plural(state.members.length, 'node')}</h2>
+        <${Compression} members=${state.members}/>
         ${isLong && html`<${Search} ...${{ search, setSearch }}/>`}
       </header>
       <${Table} ...${{ state, found, chosen, toggle }}/>
       ${found.length === 0 && html`<p class="faint" role="status">No node matches “${search}”.</p>`}
     </section>`;
+}
+
+function Compression({ members }) {
+  const all = members.map(member => member.compression).filter(Boolean);
+  const saved = all.reduce((total, node) => total + node.savedBytes, 0);
+  const pending = all.reduce((total, node) => total + (node.enabled ? node.pendingBytes : 0), 0);
+  return all.length > 0 && html`
+    <span class="faint num">Compression saves ${bytes(saved)}${pending > 0 && `, ${bytes(pending)} pending`}</span>`;
 }
 
 function Search({ search, setSearch }) {

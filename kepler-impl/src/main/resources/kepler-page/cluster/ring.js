@@ -123,7 +123,8 @@ function Name({ member, angle, outer }) {
 /** Chunks are spread evenly, so the owners that answer tell the size of the whole. */
 function storedBytes(state) {
   const owners = state.members.filter(member => member.owner && member.bytesUsed >= 0);
-  return sum(owners, member => member.bytesUsed) / (sum(owners, member => member.share) * copiesOf(state) || 1);
+  const uncompressed = sum(owners, member => member.bytesUsed + (member.compression?.savedBytes ?? 0));
+  return uncompressed / (sum(owners, member => member.share) * copiesOf(state) || 1);
 }
 
 function Heart({ state, work, isSmall }) {

@@ -16,7 +16,7 @@ import java.util.Optional;
  *
  * @param node the node that reports
  * @param label its configured name
- * @param jobs progress of each repair job
+ * @param jobs progress of each repair job. That of compression is in {@code compression}
  * @param backlog tasks that this node has to deliver to other nodes, by priority. Priorities without tasks are left out
  * @param underReplicatedChunks number of chunks that have fewer copies than wanted as far as this node knows: those for which it has
  *     to make a copy, or those that it shares with an owner that does not answer, whichever are more. If another node has made a copy,
@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param trashBytes disk space of chunks in the trash, which are deleted after a retention of one day
  * @param unreferencedBytes disk space of chunks that no file needs as far as this node knows, and that are not in the trash yet
  * @param recurringJobs all work that the node repeats in the background, by name. Empty if an older release has sent or passed on the status
+ * @param compression space saved by compressed chunks, and the progress. Empty if an older release has sent or passed on the status
  */
 public record RepairStatus(
         NodeId node,
@@ -35,11 +36,36 @@ public record RepairStatus(
         long bandwidthBytesPerSecond,
         long trashBytes,
         long unreferencedBytes,
-        List<RecurringJob> recurringJobs) {
+        List<RecurringJob> recurringJobs,
+        Optional<CompressionStatus> compression) {
     public RepairStatus {
         jobs = List.copyOf(jobs);
         backlog = List.copyOf(backlog);
         recurringJobs = List.copyOf(recurringJobs);
+    }
+
+    /** A status without compression. */
+    public RepairStatus(
+            NodeId node,
+            String label,
+            List<JobProgress> jobs,
+            List<Backlog> backlog,
+            long underReplicatedChunks,
+            long bandwidthBytesPerSecond,
+            long trashBytes,
+            long unreferencedBytes,
+            List<RecurringJob> recurringJobs) {
+        this(
+                node,
+                label,
+                jobs,
+                backlog,
+                underReplicatedChunks,
+                bandwidthBytesPerSecond,
+                trashBytes,
+                unreferencedBytes,
+                recurringJobs,
+                Optional.empty());
     }
 
     /** A status without recurring jobs. */
@@ -84,7 +110,9 @@ public record RepairStatus(
 
     /** The progress of one job. Empty if the node does not run it. */
     public Optional<JobProgress> job(RepairJob wanted) {
-        return jobs.stream().filter(one -> one.job() == wanted).findFirst();
+        return wanted == RepairJob.COMPRESSION
+                ? compression.map(CompressionStatus::progress)
+                : jobs.stream().filter(one -> one.job() == wanted).findFirst();
     }
 
     /** The measured rate of copies in the background, 0 while it is unknown. */
@@ -108,6 +136,7 @@ public record RepairStatus(
                 bandwidthBytesPerSecond,
                 trashBytes,
                 unreferencedBytes,
-                recurringJobs);
+                recurringJobs,
+                compression);
     }
 }

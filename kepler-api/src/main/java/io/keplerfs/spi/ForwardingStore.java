@@ -94,6 +94,21 @@ public abstract class ForwardingStore implements Store {
     }
 
     @Override
+    public Optional<Compression> compression() {
+        return delegate.compression();
+    }
+
+    @Override
+    public CompletableFuture<List<ChunkId>> chunksToCompress(long storedUntilMillis, int limit) {
+        return delegate.chunksToCompress(storedUntilMillis, limit);
+    }
+
+    @Override
+    public CompletableFuture<Integer> compress(ChunkId chunk) {
+        return delegate.compress(chunk);
+    }
+
+    @Override
     public CompletableFuture<Optional<String>> checkTables() {
         return delegate.checkTables();
     }

@@ -149,6 +149,31 @@ public interface Store extends AutoCloseable {
      */
     CompletableFuture<Integer> reconcile(int slice);
 
+    /** How far the live chunks are compressed. Empty if this store compresses none. Cheap. */
+    default Optional<Compression> compression() {
+        return Optional.empty();
+    }
+
+    /**
+     * Live chunks that {@link #compress} has not examined since they were written, the oldest first. Other chunks cost nothing.
+     *
+     * @param storedUntilMillis only chunks that were written at this time or before, in milliseconds since 1970
+     */
+    default CompletableFuture<List<ChunkId>> chunksToCompress(long storedUntilMillis, int limit) {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    /**
+     * Examines a chunk, and keeps it in compressed form if that saves space. Its id, its size and the bytes that reads return stay
+     * the same, also after a power cut at any moment. The node calls this for one chunk at a time, from format level 3 on. Fails
+     * with {@link DiskFullException} if there is no room to work.
+     *
+     * @return the size of the chunk. 0 if it is not live, or was examined before
+     */
+    default CompletableFuture<Integer> compress(ChunkId chunk) {
+        return CompletableFuture.completedFuture(0);
+    }
+
     /**
      * Checks the tables for damage, which may take minutes.
      *
@@ -262,8 +287,14 @@ public interface Store extends AutoCloseable {
      * @param totalBytes size of the disk, {@link Long#MAX_VALUE} if unlimited
      * @param registerBytes about the size of the values of registers, which hold the content of small files. A store may leave out
      *     short values, and be a few seconds behind
+     * @param savedBytes the part of {@code chunkBytes} that takes no space, because chunks are compressed
      */
-    record Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes) {
+    record Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes, long savedBytes) {
+        /** For a store that does not compress. */
+        public Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes) {
+            this(chunks, chunkBytes, freeBytes, totalBytes, registerBytes, 0);
+        }
+
         /** For a store that does not count its registers. */
         public Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes) {
             this(chunks, chunkBytes, freeBytes, totalBytes, 0);
@@ -276,12 +307,17 @@ public interface Store extends AutoCloseable {
 
         /** The same use, with this size of the registers. */
         public Usage withRegisterBytes(long bytes) {
-            return new Usage(chunks, chunkBytes, freeBytes, totalBytes, bytes);
+            return new Usage(chunks, chunkBytes, freeBytes, totalBytes, bytes, savedBytes);
         }
 
-        /** Bytes of chunks and registers together. */
+        /** The same use, with so many bytes saved by compression. */
+        public Usage withSavedBytes(long bytes) {
+            return new Usage(chunks, chunkBytes, freeBytes, totalBytes, registerBytes, bytes);
+        }
+
+        /** Bytes that chunks and registers together take on the disk. */
         public long usedBytes() {
-            return chunkBytes + registerBytes;
+            return Math.max(0, chunkBytes - savedBytes) + registerBytes;
         }
 
         /** Reserved for the metadata: 64 MiB, which its log may need, or 1/32 of a small disk. */
@@ -327,6 +363,21 @@ public interface Store extends AutoCloseable {
         public boolean hasRoomForCopy(long bytes) {
             return freeBytes - bytes >= reserveBytes();
         }
+    }
+
+    /**
+     * Sums over the live chunks that {@link #compress} has examined.
+     *
+     * @param examinedChunks their number, whether they were compressed or not
+     * @param examinedBytes their size
+     * @param compressedChunks number of those that were compressed
+     * @param originalBytes size of the compressed ones before compression
+     * @param savedBytes by how much they have shrunk
+     */
+    record Compression(
+            long examinedChunks, long examinedBytes, long compressedChunks, long originalBytes, long savedBytes) {
+        /** No chunk was examined. */
+        public static final Compression NONE = new Compression(0, 0, 0, 0, 0);
     }
 
     /**

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A background job that keeps data safe. Every node runs each of them for the data that it stores. */
+/** A background job that keeps data safe or small. Every node runs each of them for the data that it stores. */
 public enum RepairJob {
     /** Copies chunks to nodes that lack them. */
     QUEUE,
@@ -15,7 +15,12 @@ public enum RepairJob {
     /** Reads every chunk on this node's disk and verifies its hash. */
     SCRUB,
     /** Checks that the owners hold every chunk that a file needs. */
-    AUDIT;
+    AUDIT,
+    /**
+     * Compresses the chunks on this node's disk, if compression is turned on there. A pass that an operator starts takes young chunks
+     * too, and may use a whole core.
+     */
+    COMPRESSION;
 
     /** The name in JSON, metrics and commands, such as {@code anti-entropy}. */
     public String word() {

@@ -2,6 +2,7 @@ package io.keplerfs.cli;
 
 import io.keplerfs.cli.admin.AccessCommand;
 import io.keplerfs.cli.admin.BackupCommand;
+import io.keplerfs.cli.admin.CompressionCommand;
 import io.keplerfs.cli.admin.DrainCommand;
 import io.keplerfs.cli.admin.EvictCommand;
 import io.keplerfs.cli.admin.ForceViewCommand;
@@ -172,6 +173,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
                         new StatusCommand(),
                         new RepairCommand(),
                         new ScrubCommand(),
+                        new CompressionCommand(),
                         new OwnersCommand(),
                         new DrainCommand(),
                         new ShrinkCommand(),

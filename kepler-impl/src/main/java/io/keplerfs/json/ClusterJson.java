@@ -16,6 +16,7 @@ import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterKeys;
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
@@ -176,6 +177,16 @@ public final class ClusterJson {
         return progress;
     });
 
+    public static final Codec<CompressionStatus> COMPRESSION = object(json -> new CompressionStatus(
+            json.field("enabled", CompressionStatus::enabled, BOOLEAN),
+            json.field("obstacle", CompressionStatus::obstacle, TEXT),
+            json.field("progress", CompressionStatus::progress, JOB),
+            json.field("compressedChunks", CompressionStatus::compressedChunks, LONG),
+            json.field("originalBytes", CompressionStatus::originalBytes, LONG),
+            json.field("savedBytes", CompressionStatus::savedBytes, LONG),
+            json.field("pendingChunks", CompressionStatus::pendingChunks, LONG),
+            json.field("pendingBytes", CompressionStatus::pendingBytes, LONG)));
+
     private static final Codec<RecurringJob> RECURRING = object(json -> new RecurringJob(
             json.field("name", RecurringJob::name, TEXT),
             json.optional("lastSuccessAt", RecurringJob::lastSuccess, TIME),
@@ -195,8 +206,18 @@ public final class ClusterJson {
         List<JobProgress> jobs = json.field("works", RepairStatus::jobs, JOB.list());
         List<RecurringJob> recurring =
                 json.fieldUnless(List.of(), "recurringJobs", RepairStatus::recurringJobs, RECURRING.list());
+        Optional<CompressionStatus> compression = json.optional("compression", RepairStatus::compression, COMPRESSION);
         return new RepairStatus(
-                node, label, jobs, backlog, underReplicated, bandwidth, trashBytes, unreferencedBytes, recurring);
+                node,
+                label,
+                jobs,
+                backlog,
+                underReplicated,
+                bandwidth,
+                trashBytes,
+                unreferencedBytes,
+                recurring,
+                compression);
     });
 
     public static final Codec<RepairReport> REPAIR = object(json -> new RepairReport(

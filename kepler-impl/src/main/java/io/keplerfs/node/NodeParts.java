@@ -5,6 +5,7 @@ import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.AcceptorServer;
@@ -13,6 +14,7 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.ChunkExplainer;
+import io.keplerfs.cluster.repair.CompressionJob;
 import io.keplerfs.cluster.repair.CopyReporter;
 import io.keplerfs.cluster.repair.Drain;
 import io.keplerfs.cluster.repair.GarbageCollector;
@@ -100,6 +102,7 @@ public final class NodeParts {
     private final LevelAdmin levels;
     private final IdentityGuard guard;
     private final CopyReporter copyReporter;
+    private final CompressionJob compression;
     private final HealthService health;
     private final EmbeddedCluster cluster;
     private final Repair repair;
@@ -157,6 +160,7 @@ public final class NodeParts {
      * @param foundAfter time after which a seed no longer waits for the others
      * @param syncs whether the store survives a power cut
      * @param ownsData false if the node stays out of the views. Its store must then be a new one
+     * @param compressesChunks whether the node compresses its chunks in the background
      */
     public record Policy(
             ViewPolicy views,
@@ -165,7 +169,8 @@ public final class NodeParts {
             int expectedNodes,
             Duration foundAfter,
             boolean syncs,
-            boolean ownsData) {}
+            boolean ownsData,
+            boolean compressesChunks) {}
 
     /** Must be called before any message can arrive, and not on the loop. */
     public NodeParts(Environment environment, Policy policy) {
@@ -198,6 +203,11 @@ public final class NodeParts {
         AntiEntropy antiEntropy = new AntiEntropy(replication, registers);
         RedundancyCheck redundancy = new RedundancyCheck(replication, antiEntropy);
         copyReporter = new CopyReporter(replication, antiEntropy);
+        compression = new CompressionJob(
+                loop,
+                store,
+                policy.compressesChunks() && policy.ownsData(),
+                () -> views.level().has(FormatLevel.THREE));
         health = buildHealth(redundancy);
         environment.calls().refuseWhile(health::refusal);
         cluster = buildFiles(replication, buildAdmin(replication, antiEntropy, redundancy));
@@ -315,7 +325,7 @@ public final class NodeParts {
                 environment.wrappingKeys());
         EmbeddedCluster files =
                 new EmbeddedCluster(node, environment.clock(), admin, environment.calls(), environment.callbacks());
-        new ChunkServer(rpc, store, files.uploadRetention()).start();
+        new ChunkServer(rpc, store, files.uploadRetention(), compression::copied).start();
         return files;
     }
 
@@ -330,7 +340,7 @@ public final class NodeParts {
         ManifestAudit audit = new ManifestAudit(context, cluster.versionChunks());
         Scrub scrub = new Scrub(context);
         RepairControlServer server = new RepairControlServer(
-                context, List.of(queueJob, audit, scrub, antiEntropy), environment.listeners()::tell);
+                context, List.of(queueJob, audit, scrub, antiEntropy), compression, environment.listeners()::tell);
         List<Runnable> jobs = List.of(
                 queueJob::start,
                 server::start,
@@ -338,6 +348,7 @@ public final class NodeParts {
                 collector::start,
                 audit::start,
                 scrub::start,
+                compression::start,
                 antiEntropy::start,
                 new DamagedRegisters(loop, store, registers)::start);
         return new Repair(new OwnershipChange(views, transfer, antiEntropy, handover, drain, former), server, jobs);
@@ -475,8 +486,8 @@ public final class NodeParts {
 
     /** Call once, before any message can arrive. Simulated nodes have no monitor. */
     ClusterMonitor startMonitor(String label) {
-        NodeMonitor monitor =
-                new NodeMonitor(label, environment, rpc, views, proposer, copyReporter, cluster.forGateway());
+        NodeMonitor monitor = new NodeMonitor(
+                label, environment, rpc, views, proposer, copyReporter, compression, cluster.forGateway());
         monitor.start();
         return monitor;
     }

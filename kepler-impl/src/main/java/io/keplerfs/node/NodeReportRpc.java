@@ -1,9 +1,11 @@
 package io.keplerfs.node;
 
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.monitor.NodeReport;
+import io.keplerfs.cluster.repair.CompressionJob;
 import io.keplerfs.cluster.repair.CopyReporter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.Lane;
@@ -13,6 +15,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,23 +37,27 @@ final class NodeReportRpc {
     private final Instant startedAt;
 
     /** Must be called before any message can arrive. */
-    NodeReportRpc(Loop loop, NodeRpc rpc, Store store, CopyReporter reporter) {
+    NodeReportRpc(Loop loop, NodeRpc rpc, Store store, CopyReporter reporter, CompressionJob compression) {
         this.rpc = rpc;
         this.store = store;
         this.startedAt = Instant.ofEpochMilli(loop.wallMillis());
         rpc.serve(MessageKind.REPORT, (from, head, body, responder) -> {
             boolean withHistory = head.bool();
-            loop.execute(() -> reporter.report().whenComplete((copies, failure) -> {
-                if (failure != null) {
-                    responder.fail("cannot read which copies this node owes: " + failure.getMessage());
-                } else {
-                    responder.respond(Message.of(report(copies, withHistory).toBuffer()));
-                }
-            }));
+            loop.execute(() -> {
+                CompressionStatus compressed = compression.status();
+                reporter.report().whenComplete((copies, failure) -> {
+                    if (failure != null) {
+                        responder.fail("cannot read which copies this node owes: " + failure.getMessage());
+                    } else {
+                        responder.respond(Message.of(
+                                report(copies, compressed, withHistory).toBuffer()));
+                    }
+                });
+            });
         });
     }
 
-    private NodeReport report(NodeReport.Copies copies, boolean withHistory) {
+    private NodeReport report(NodeReport.Copies copies, CompressionStatus compression, boolean withHistory) {
         Store.Usage disk = store.usage();
         return new NodeReport(
                 NodeStartup.version(),
@@ -59,7 +66,8 @@ final class NodeReportRpc {
                 disk.freeBytes(),
                 disk.isFull(),
                 copies,
-                rpc.traffic().samples(withHistory));
+                rpc.traffic().samples(withHistory),
+                Optional.of(compression).filter(CompressionStatus::isInUse));
     }
 
     /** Never fails. Members that are silent, or too old to know the request, are left out. */

@@ -310,7 +310,8 @@ final class NodeStartup {
                 options.expectedNodes(),
                 options.foundAfter(),
                 options.fsync() || options.store().isPresent(),
-                options.ownsData());
+                options.ownsData(),
+                options.compress());
         NodeParts parts = new NodeParts(environment, policy);
         built = parts;
         parts.queue().watch(flight::beginRepair);

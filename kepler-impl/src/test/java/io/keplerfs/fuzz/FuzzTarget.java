@@ -1,6 +1,7 @@
 package io.keplerfs.fuzz;
 
 import com.sun.management.ThreadMXBean;
+import io.keplerfs.backend.disk.CompressedChunkFuzz;
 import io.keplerfs.files.format.InlineFuzz;
 import io.keplerfs.gateway.s3.browser.FormFuzz;
 import io.keplerfs.gateway.s3.policy.PolicyFuzz;
@@ -21,6 +22,7 @@ public enum FuzzTarget {
     FORM(FormFuzz::seeds, FormFuzz::check),
     CHUNKED(ChunkedFuzz::seeds, ChunkedFuzz::check),
     INLINE(InlineFuzz::seeds, InlineFuzz::check),
+    COMPRESSED(CompressedChunkFuzz::seeds, CompressedChunkFuzz::check),
     WIRE(WireFuzz::seeds, WireFuzz::check);
 
     /** All that a check allocates counts, also its garbage. */

@@ -9,6 +9,7 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClientCommand;
@@ -63,16 +64,17 @@ public final class StatusCommand extends ClientCommand {
         ViewStatus view =
                 redundantNodes > 0 ? awaitRedundant(cluster) : admin.views().status();
         ClusterStatus status = cluster.status();
-        Optional<String> repair = RepairText.line(admin.repair().status());
+        RepairReport report = admin.repair().status();
         Optional<UpgradeStatus> upgrade = upgrade(admin, output);
         List<FollowerStatus> followers =
                 upgrade.isPresent() && status.health().ready() ? followers(admin, output) : List.of();
         String sending = followers.isEmpty() ? "" : "\n\n" + MirrorText.table(followers);
         output.result(
-                () -> text(status, repair, upgrade) + (joined(status) ? "\n\n" + view(view) : "") + sending, () -> {
+                () -> text(status, report, upgrade) + (joined(status) ? "\n\n" + view(view) : "") + sending, () -> {
                     JsonObject shape = JsonShapes.status(status);
                     shape.add("view", JsonShapes.view(view));
                     upgrade.ifPresent(known -> shape.add("upgrade", JsonShapes.upgrade(known)));
+                    CompressionCommand.json(report).ifPresent(nodes -> shape.add("compression", nodes));
                     if (!followers.isEmpty()) {
                         shape.add("followers", MirrorText.json(followers));
                     }
@@ -139,7 +141,7 @@ public final class StatusCommand extends ClientCommand {
         return owners < redundantNodes ? owners + " of " + redundantNodes + " nodes own data" : view.obstacle();
     }
 
-    private static String text(ClusterStatus status, Optional<String> repair, Optional<UpgradeStatus> upgrade) {
+    private static String text(ClusterStatus status, RepairReport report, Optional<UpgradeStatus> upgrade) {
         Map<NodeId, String> releases = upgrade.stream()
                 .flatMap(known -> known.members().stream())
                 .collect(Collectors.toMap(UpgradeStatus.Member::id, UpgradeCommand::release));
@@ -153,7 +155,8 @@ public final class StatusCommand extends ClientCommand {
                         .map(known -> UpgradeCommand.level(known) + "\n")
                         .orElse("")
                 + status.s3Uri().map(uri -> "S3 endpoint " + uri + "\n").orElse("")
-                + repair.map(line -> line + "\n").orElse("")
+                + RepairText.line(report).map(line -> line + "\n").orElse("")
+                + CompressionCommand.line(report).map(line -> line + "\n").orElse("")
                 + localHealth(status.localHealth())
                 + table;
     }

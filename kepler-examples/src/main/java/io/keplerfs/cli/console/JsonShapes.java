@@ -13,6 +13,7 @@ import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.Notes;
 import io.keplerfs.Receipt;
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.UpgradeStatus;
@@ -172,6 +173,20 @@ public final class JsonShapes {
         object.add("backlog", backlog);
         object.add("works", array(status.jobs(), JsonShapes::repair));
         object.add("recurringJobs", array(status.recurringJobs(), JsonShapes::repair));
+        status.compression().ifPresent(compression -> object.add("compression", compression(compression)));
+        return object;
+    }
+
+    public static JsonObject compression(CompressionStatus status) {
+        JsonObject object = new JsonObject();
+        object.addProperty("enabled", status.enabled());
+        object.addProperty("obstacle", status.obstacle());
+        object.add("progress", repair(status.progress()));
+        object.addProperty("compressedChunks", status.compressedChunks());
+        object.addProperty("originalBytes", status.originalBytes());
+        object.addProperty("savedBytes", status.savedBytes());
+        object.addProperty("pendingChunks", status.pendingChunks());
+        object.addProperty("pendingBytes", status.pendingBytes());
         return object;
     }
 

@@ -84,7 +84,7 @@ final class ExampleScene implements AutoCloseable {
     private int size() {
         return switch (command) {
             case "drain", "evict", "force-view" -> 4;
-            case "conflicts", "rebuild", "repair", "scrub", "shrink", "status" -> 3;
+            case "compression", "conflicts", "rebuild", "repair", "scrub", "shrink", "status" -> 3;
             default -> 1;
         };
     }

@@ -30,6 +30,11 @@ interface ChunkBytes {
     /** Whether there is a copy of that length. Its bytes are not checked. */
     boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException;
 
+    /** By how many bytes the copy is shorter than its chunk, because it is compressed. */
+    default int savedBytes(ChunkId id, int sizeBytes) throws IOException {
+        return 0;
+    }
+
     /**
      * Fills the buffer with checked bytes from the offset on. Its position does not move.
      *

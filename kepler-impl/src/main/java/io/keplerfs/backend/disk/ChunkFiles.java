@@ -91,14 +91,71 @@ final class ChunkFiles implements ChunkBytes {
         return ChunkFolders.fileOf(directory.chunks(), id);
     }
 
-    /** Whether there is a file of that length. Its bytes are not checked. */
+    /** Whether there is a file of that length, or a compressed one of the length in its header. Its bytes are not checked. */
     @Override
     public boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException {
         try {
-            return Files.size(fileOf(id)) == sizeBytes;
+            return Files.size(fileOf(id)) == sizeBytes || hasSoundHeader(id, sizeBytes);
         } catch (NoSuchFileException missing) {
             return false;
         }
+    }
+
+    private boolean hasSoundHeader(ChunkId id, int sizeBytes) {
+        try (FileChannel channel = disk.open(fileOf(id))) {
+            readHeader(channel, id, sizeBytes);
+            return true;
+        } catch (IOException damagedOrUnreadable) {
+            log.debug("the file of chunk {} is not complete: {}", id, damagedOrUnreadable.toString());
+            return false;
+        }
+    }
+
+    /** A file of another length than its chunk is compressed or damaged. */
+    private static CompressedChunk readHeader(FileChannel channel, ChunkId id, int sizeBytes) throws IOException {
+        long fileBytes = channel.size();
+        ByteBuffer start = ByteBuffer.allocate((int) Math.min(fileBytes, CompressedChunk.headerBytes(sizeBytes)));
+        readFully(channel, 0, start);
+        if (!CompressedChunk.begins(start, id)) {
+            throw new DamagedCopyException("file has " + fileBytes + " bytes instead of " + sizeBytes);
+        }
+        CompressedChunk header = CompressedChunk.readHeader(id, start, fileBytes);
+        if (header.sizeBytes() != sizeBytes) {
+            throw new DamagedCopyException("file holds " + header.sizeBytes() + " bytes instead of " + sizeBytes);
+        }
+        return header;
+    }
+
+    /** The position of the buffer does not move. */
+    private static void readFully(FileChannel channel, long from, ByteBuffer into) throws IOException {
+        for (int filled = 0; filled < into.remaining(); ) {
+            int length = Math.min(FileDisk.SLICE_BYTES, into.remaining() - filled);
+            int read = channel.read(into.slice(into.position() + filled, length), from + filled);
+            if (read < 0) {
+                throw new DamagedCopyException("file became shorter while it was read");
+            }
+            filled += read;
+        }
+    }
+
+    /** Fills the buffer with unchecked bytes from the middle of so many equal parts. False unless the file is a plain one. */
+    boolean sample(ChunkId id, int sizeBytes, int parts, ByteBuffer into) throws IOException {
+        try (FileChannel channel = disk.open(fileOf(id))) {
+            if (channel.size() != sizeBytes) {
+                return false;
+            }
+            int length = into.remaining() / parts;
+            int step = sizeBytes / parts;
+            for (int part = 0; part < parts; part++) {
+                readFully(channel, (long) part * step + (step - length) / 2, into.slice(part * length, length));
+            }
+            return true;
+        }
+    }
+
+    @Override
+    public int savedBytes(ChunkId id, int sizeBytes) throws IOException {
+        return (int) Math.max(0, sizeBytes - Files.size(fileOf(id)));
     }
 
     /**
@@ -113,12 +170,10 @@ final class ChunkFiles implements ChunkBytes {
         int size = chunk.row().sizeBytes();
         ChunkId id = chunk.row().id();
         try (FileChannel channel = disk.open(fileOf(id))) {
-            if (channel.size() != size) {
-                throw new DamagedCopyException("file has " + channel.size() + " bytes instead of " + size);
-            }
+            CompressedChunk compressed = channel.size() == size ? null : readHeader(channel, id, size);
             Hasher hasher = verifyHash ? Hashing.sha256().newHasher() : null;
             if (verifyHash || into.hasRemaining()) {
-                readPieces(new OpenChunk(fileOf(id), channel, chunk, hasher), offset, into);
+                readPieces(new OpenChunk(fileOf(id), channel, chunk, compressed, hasher), offset, into);
             }
             if (hasher != null && !ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
                 throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
@@ -160,10 +215,17 @@ final class ChunkFiles implements ChunkBytes {
             Path file,
             FileChannel channel,
             StoredChunk chunk,
+            @Nullable CompressedChunk compressed,
             @Nullable Hasher hasher) {
         /** Checks each piece as soon as it is read, while it is still in the processor's cache. */
         void fill(ByteBuffer bytes, int from, boolean cached) throws IOException {
-            int filled = cached ? 0 : DirectIo.read(file, from, bytes);
+            int filled;
+            if (compressed == null) {
+                filled = cached ? 0 : DirectIo.read(file, from, bytes);
+            } else {
+                decompress(compressed, bytes, from, cached);
+                filled = bytes.limit();
+            }
             for (int at = 0; at < bytes.limit(); at += PIECE_BYTES) {
                 ByteBuffer piece = bytes.slice(at, Math.min(PIECE_BYTES, bytes.limit() - at));
                 while (filled < at + piece.limit()) {
@@ -180,6 +242,20 @@ final class ChunkFiles implements ChunkBytes {
                 if (hasher != null) {
                     hasher.putBytes(piece);
                 }
+            }
+        }
+
+        /** Reads the blocks of these pieces in one go. Direct I/O needs an aligned start and a buffer of some size. */
+        private void decompress(CompressedChunk header, ByteBuffer bytes, int from, boolean cached) throws IOException {
+            int first = from / PIECE_BYTES;
+            int skipped = cached ? 0 : header.offsetOf(first) % BufferPool.ALIGNMENT;
+            int start = header.offsetOf(first) - skipped;
+            int length = header.offsetOf(PieceChecksums.pieces(from + bytes.limit())) - start;
+            int aligned = Math.max(DirectIo.MIN_BYTES, length + Math.floorMod(-length, BufferPool.ALIGNMENT));
+            try (LentBuffer lent = BufferPool.SHARED.take(cached ? length : aligned)) {
+                int filled = cached ? 0 : Math.min(length, DirectIo.read(file, start, lent.bytes()));
+                readFully(channel, (long) start + filled, lent.bytes().slice(filled, length - filled));
+                header.decompress(first, lent.bytes().slice(skipped, length - skipped), bytes);
             }
         }
     }
@@ -269,7 +345,7 @@ final class ChunkFiles implements ChunkBytes {
     @Override
     public ByteBuffer readWhole(ChunkId id) throws UnreadableChunkException {
         try (InputStream in = Channels.newInputStream(disk.open(fileOf(id)))) {
-            return ByteBuffer.wrap(in.readNBytes(Transport.MAX_BODY_BYTES + 1));
+            return CompressedChunk.plainBytes(id, ByteBuffer.wrap(in.readNBytes(Transport.MAX_BODY_BYTES + 1)));
         } catch (IOException error) {
             throw new UnreadableChunkException(id, error);
         }

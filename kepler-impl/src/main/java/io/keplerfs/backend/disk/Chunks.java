@@ -8,6 +8,7 @@ import io.keplerfs.backend.disk.directory.NodeFile;
 import io.keplerfs.backend.disk.directory.WatchedDisk;
 import io.keplerfs.backend.disk.tables.ChunkTable;
 import io.keplerfs.backend.disk.tables.ChunkTable.StoredChunk;
+import io.keplerfs.backend.disk.tables.CompressionTable;
 import io.keplerfs.backend.disk.tables.PieceChecksums;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ChunkRow.State;
@@ -75,6 +76,8 @@ final class Chunks {
     /** The number of {@link MetadataDatabase#damagedRows} when they were last replaced. */
     private final AtomicLong handledDamage = new AtomicLong();
 
+    private volatile Store.Compression compression = Store.Compression.NONE;
+
     /** Checks that the chunks are mounted, and completes moves that a crash interrupted. */
     Chunks(
             DataDirectory directory,
@@ -113,6 +116,34 @@ final class Chunks {
         Store.Usage found = metadata.read(ChunkTable::chunkTotals);
         liveChunks.set(found.chunks());
         liveBytes.set(found.chunkBytes());
+        countCompression();
+    }
+
+    /** Follows each change of a chunk that may have been examined. A new chunk is not, so a put does not come here. */
+    private synchronized void countCompression() throws IOException {
+        compression = metadata.read(
+                snapshot -> new CompressionTable(snapshot.acceptUnsynced().sql()).totals());
+    }
+
+    Store.Compression compression() {
+        return compression;
+    }
+
+    /** Records that compression has examined a chunk, if that is still live. First replaces its file, if there is a new one. */
+    void noteExamined(ChunkId id, Optional<ByteBuffer> compressed) throws IOException {
+        directory.checkMounted(failure);
+        locks.holding(id, () -> {
+            Optional<ChunkRow> live = row(id, State.LIVE);
+            if (live.isPresent()) {
+                if (compressed.isPresent()) {
+                    files.store(id, compressed.get());
+                }
+                int saved = files.savedBytes(id, live.get().sizeBytes());
+                metadata.change(transaction -> new CompressionTable(transaction.sql()).setSaved(id, saved));
+            }
+            return live.isPresent();
+        });
+        countCompression();
     }
 
     /** Records that the operator gave up all chunks. The scrub then fetches them from the other owners. */
@@ -173,7 +204,7 @@ final class Chunks {
         try {
             files.store(id, bytes);
             placed = true;
-            recordLive(id, bytes, wasLive);
+            recordLive(id, bytes, wasLive, 0);
         } catch (IOException failed) {
             // After a failed commit the row may exist after a restart, so the file stays.
             if (placed && !wasLive && failure.reason().isEmpty()) {
@@ -183,10 +214,18 @@ final class Chunks {
         }
     }
 
-    private void recordLive(ChunkId id, ByteBuffer bytes, boolean wasLive) throws IOException {
+    private void recordLive(ChunkId id, ByteBuffer bytes, boolean wasLive, int savedBytes) throws IOException {
         PieceChecksums checksums = PieceChecksums.of(bytes);
-        metadata.change(transaction -> transaction.putLive(id, bytes.remaining(), checksums, transaction.nowMillis()));
+        metadata.change(transaction -> {
+            transaction.putLive(id, bytes.remaining(), checksums, transaction.nowMillis());
+            if (savedBytes > 0) {
+                new CompressionTable(transaction.sql()).setSaved(id, savedBytes);
+            }
+        });
         count(wasLive ? 0 : 1, bytes.remaining());
+        if (wasLive || savedBytes > 0) {
+            countCompression();
+        }
     }
 
     /**
@@ -317,6 +356,7 @@ final class Chunks {
         int size = row(id, State.LIVE).map(ChunkRow::sizeBytes).orElse(0);
         if (metadata.writeNow(transaction -> transaction.quarantine(id))) {
             count(-1, size);
+            countCompression();
         }
         try {
             files.quarantine(id, reason, wallMillis.getAsLong());
@@ -336,6 +376,7 @@ final class Chunks {
         int collected = 0;
         for (List<ChunkId> batch : Lists.partition(chunks, Trash.BATCH)) {
             collected += locks.holdingAll(batch, () -> collectLocked(batch));
+            countCompression();
         }
         return collected;
     }
@@ -352,6 +393,7 @@ final class Chunks {
         }
         boolean back = metadata.writeNow(transaction -> transaction.restore(id, wallMillis.getAsLong()));
         count(back ? 1 : 0, row.get().sizeBytes());
+        countCompression();
         return back;
     }
 
@@ -427,7 +469,7 @@ final class Chunks {
             boolean good = ChunkId.of(bytes).equals(id);
             if (good) {
                 files.makeDurable(id, bytes);
-                recordLive(id, bytes, false);
+                recordLive(id, bytes, false, 0);
                 log.info("the copy of chunk {} in the chunk storage is good again", id);
             }
             return good;
@@ -443,7 +485,7 @@ final class Chunks {
             ByteBuffer bytes = files.readWhole(id);
             if (ChunkId.of(bytes).equals(id)) {
                 files.makeDurable(id, bytes);
-                recordLive(id, bytes, false);
+                recordLive(id, bytes, false, files.savedBytes(id, bytes.remaining()));
                 log.info("adopted the file of chunk {}, which had no row", id);
             } else {
                 quarantine(id, "its file has no row and a wrong hash");

@@ -58,6 +58,9 @@ public final class DiskStore implements Store {
     private final MetadataDatabase metadata;
     private final Chunks chunks;
     private final @Nullable WatchedStorage external;
+    /** Null if the chunks are in a storage, which gets their plain bytes. */
+    private final @Nullable ChunkCompressor compressor;
+
     private final BackupWriter backups;
     private final FailureLatch failure = new FailureLatch();
     private final ThreadPoolExecutor readers;
@@ -100,6 +103,7 @@ public final class DiskStore implements Store {
                 ? new ChunkFiles(directory, disk)
                 : new ExternalChunks(directory, disk, external, failure);
         this.chunks = new Chunks(directory, metadata, bytes, disk, failure, options.wallMillis());
+        this.compressor = bytes instanceof ChunkFiles files ? new ChunkCompressor(chunks, files, metadata) : null;
         this.backups = new BackupWriter(directory, metadata, disk, options);
         opened.push(backups::close);
         if (!reserve.isNeeded()) {
@@ -243,6 +247,24 @@ public final class DiskStore implements Store {
     }
 
     @Override
+    public Optional<Compression> compression() {
+        return compressor == null ? Optional.empty() : Optional.of(chunks.compression());
+    }
+
+    @Override
+    public CompletableFuture<List<ChunkId>> chunksToCompress(long storedUntilMillis, int limit) {
+        return on(readers, () -> compressor == null ? List.of() : compressor.pending(storedUntilMillis, limit));
+    }
+
+    @Override
+    public CompletableFuture<Integer> compress(ChunkId chunk) {
+        return on(workers, () -> {
+            failure.check();
+            return compressor == null ? 0 : compressor.compress(chunk);
+        });
+    }
+
+    @Override
     public CompletableFuture<Void> markFormatLevel(int level) {
         return on(workers, () -> {
                     directory.checkMounted(failure);
@@ -341,7 +363,9 @@ public final class DiskStore implements Store {
 
     @Override
     public Usage usage() {
-        return chunks.usage().withRegisterBytes(metadata.cleaner().valueBytes());
+        return chunks.usage()
+                .withRegisterBytes(metadata.cleaner().valueBytes())
+                .withSavedBytes(chunks.compression().savedBytes());
     }
 
     @Override

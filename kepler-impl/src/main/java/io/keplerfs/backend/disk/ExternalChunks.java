@@ -88,10 +88,11 @@ final class ExternalChunks implements ChunkBytes {
     }
 
     private void moveIfSound(Path file) throws IOException {
-        if (String.valueOf(file.getFileName()).length() == 2 * ChunkId.BYTES) {
-            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-            ChunkId id = ChunkId.of(bytes.duplicate());
-            if (file.endsWith(id.toString())) {
+        String name = String.valueOf(file.getFileName());
+        if (name.matches("[0-9a-f]{64}")) {
+            ChunkId id = ChunkId.parse(name);
+            ByteBuffer bytes = CompressedChunk.plainBytes(id, ByteBuffer.wrap(Files.readAllBytes(file)));
+            if (ChunkId.of(bytes.duplicate()).equals(id)) {
                 store(id, bytes);
                 Files.delete(file);
             }

@@ -234,7 +234,7 @@ public final class OfflineDirectory implements Closeable {
                     : ChunkFolders.find(source.resolve(place), id);
             try {
                 if (FileKinds.isFile(file) && Files.size(file) <= mostBytes) {
-                    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+                    ByteBuffer bytes = CompressedChunk.plainBytes(id, ByteBuffer.wrap(Files.readAllBytes(file)));
                     if (ChunkId.of(bytes).equals(id)) {
                         return Optional.of(bytes);
                     }

@@ -8,6 +8,7 @@
  *                    → or ExternalChunks → WatchedStorage (the ChunkStorage of the application), StorageClaim
  *                    → DamagedRows (removes rows that cannot be read)
  *                    → MetadataDatabase
+ *           → ChunkCompressor → Chunks, ChunkFiles → CompressedChunk (the format)
  *           → MetadataDatabase → GroupCommit (the only writer) → WriteConnection
  *                              → WriteConnection (the open transaction) → SqlTransaction → Tables → SqlConnection → LogBatch
  *                                                                       → CommitLog → Disk, SpareFile

@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.monitor;
 
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.values.Backlog;
@@ -9,12 +10,14 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What one node says about itself. Readers ignore bytes after the end, so that later versions can add fields.
  *
  * <pre>
  * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
+ *         | [ compression, see {@link JobMessages} ]
  * copies  long checked epoch | long damaged | bool rebalancing | queued moves | queued hints | long cap | bool paused
  *         | rates to | rates from
  * rates   list of (node | long bytes per second)
@@ -29,6 +32,7 @@ import java.util.Map;
  * @param diskFull whether the node refuses new files
  * @param copies copies that the node lacks or owes
  * @param traffic oldest first
+ * @param compression empty if the node does not use it
  */
 public record NodeReport(
         String version,
@@ -37,7 +41,8 @@ public record NodeReport(
         long freeBytes,
         boolean diskFull,
         Copies copies,
-        List<TrafficMeter.Sample> traffic) {
+        List<TrafficMeter.Sample> traffic,
+        Optional<CompressionStatus> compression) {
 
     /**
      * The part of one node in repair.
@@ -128,7 +133,9 @@ public record NodeReport(
     public ByteBuffer toBuffer() {
         WireWriter out = new WireWriter().text(version).int64(startedAt.toEpochMilli());
         copies.write(out.int64(diskBytes).int64(freeBytes).bool(diskFull));
-        return out.list(traffic, NodeReport::writeSample).toBuffer();
+        out.list(traffic, NodeReport::writeSample);
+        compression.ifPresent(status -> JobMessages.writeCompression(out, status));
+        return out.toBuffer();
     }
 
     public static NodeReport read(WireReader in) {
@@ -139,7 +146,8 @@ public record NodeReport(
                 in.int64(),
                 in.bool(),
                 Copies.read(in),
-                in.list(NodeReport::readSample));
+                in.list(NodeReport::readSample),
+                JobMessages.readCompression(in));
     }
 
     private static void writeSample(WireWriter out, TrafficMeter.Sample sample) {

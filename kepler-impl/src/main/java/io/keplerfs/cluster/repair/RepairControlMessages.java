@@ -4,16 +4,15 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.monitor.JobMessages;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import io.keplerfs.values.RecurringJob;
-import io.keplerfs.values.RepairJob;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -23,11 +22,10 @@ import java.util.concurrent.CompletionException;
  * request  u8 kind | u8 command | text job to start, pause or resume | long bytes per second to throttle
  * answer   u8 0 | status  or  u8 1 | text why the command is refused
  * status   list of job | list of backlog | long under-replicated chunks | long bandwidth | long trash | long unreferenced
- *          | [ list of health ], which older releases neither send nor read
+ *          | [ list of health | [ compression ] ], which older releases neither send nor read
  * health   text name | long last success, as last finished | long failures | long consecutive failures
  * backlog  text priority | long tasks | long chunks | long bytes
- * job      text name | text state | long done | long total | long done bytes | long total bytes
- *          | long bytes per second | long found | long last finished, milliseconds since 1970, -1 never
+ * job, compression: see {@link JobMessages}
  * </pre>
  */
 final class RepairControlMessages {
@@ -50,11 +48,13 @@ final class RepairControlMessages {
     }
 
     static Message write(RepairStatus status) {
-        WireWriter out = new WireWriter().u8(DONE).list(status.jobs(), RepairControlMessages::write);
+        WireWriter out = new WireWriter().u8(DONE).list(status.jobs(), JobMessages::writeJob);
         out.list(status.backlog(), RepairControlMessages::write);
         out.int64(status.underReplicatedChunks()).int64(status.bandwidthBytesPerSecond());
         out.int64(status.trashBytes()).int64(status.unreferencedBytes());
-        return out.list(status.recurringJobs(), RepairControlMessages::write).toMessage();
+        out.list(status.recurringJobs(), RepairControlMessages::write);
+        status.compression().ifPresent(compression -> JobMessages.writeCompression(out, compression));
+        return out.toMessage();
     }
 
     private static void write(WireWriter out, RecurringJob job) {
@@ -67,50 +67,30 @@ final class RepairControlMessages {
         out.int64(backlog.tasks()).int64(backlog.chunks()).int64(backlog.bytes());
     }
 
-    private static void write(WireWriter out, JobProgress job) {
-        out.text(job.job().word())
-                .text(job.state().name())
-                .int64(job.done())
-                .int64(job.total())
-                .int64(job.doneBytes())
-                .int64(job.totalBytes())
-                .int64(job.bytesPerSecond())
-                .int64(job.found())
-                .int64(job.lastFinished().map(Instant::toEpochMilli).orElse(-1L));
-    }
-
     static RepairStatus readAnswer(WireReader in, NodeId node, String label) {
         if (in.u8() == REFUSED) {
             throw new CompletionException(new InvalidRequestException("node " + node + " refused: " + in.text()));
         }
-        List<JobProgress> jobs = in.list(RepairControlMessages::readJob);
+        List<JobProgress> jobs = in.list(JobMessages::readJob);
         List<Backlog> backlog = in.list(
                 reader -> new Backlog(Priority.valueOf(reader.text()), reader.int64(), reader.int64(), reader.int64()));
 
         return new RepairStatus(
-                node, label, jobs, backlog, in.int64(), in.int64(), in.int64(), in.int64(), readHealth(in));
+                node,
+                label,
+                jobs,
+                backlog,
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                in.int64(),
+                readHealth(in),
+                JobMessages.readCompression(in));
     }
 
     private static List<RecurringJob> readHealth(WireReader in) {
         return in.remaining() == 0
                 ? List.of()
-                : in.list(job -> new RecurringJob(job.text(), readTime(job), job.int64(), job.int64()));
-    }
-
-    private static JobProgress readJob(WireReader in) {
-        return new JobProgress(
-                RepairJob.parse(in.text()),
-                JobProgress.State.valueOf(in.text()),
-                in.int64(),
-                in.int64(),
-                in.int64(),
-                in.int64(),
-                in.int64(),
-                in.int64(),
-                readTime(in));
-    }
-
-    private static Optional<Instant> readTime(WireReader in) {
-        return Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli);
+                : in.list(job -> new RecurringJob(job.text(), JobMessages.readTime(job), job.int64(), job.int64()));
     }
 }

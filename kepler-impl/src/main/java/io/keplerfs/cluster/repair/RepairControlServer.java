@@ -2,6 +2,7 @@ package io.keplerfs.cluster.repair;
 
 import io.keplerfs.KeplerEvent;
 import io.keplerfs.KeplerEvent.RepairProgress;
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Times;
@@ -55,6 +56,7 @@ public final class RepairControlServer {
     private final RepairContext node;
     private final Loop loop;
     private final List<PausableJob> jobs;
+    private final CompressionJob compression;
     private final Consumer<KeplerEvent> listeners;
     private final Map<RepairJob, Reported> reported = new HashMap<>();
 
@@ -76,12 +78,15 @@ public final class RepairControlServer {
      * Must be called before any message can arrive.
      *
      * @param jobs jobs that operators can watch and control
+     * @param compression is reported apart from them, because older releases cannot read a list that names it
      * @param listeners receive an event when a job begins, makes progress or ends
      */
-    public RepairControlServer(RepairContext node, List<PausableJob> jobs, Consumer<KeplerEvent> listeners) {
+    public RepairControlServer(
+            RepairContext node, List<PausableJob> jobs, CompressionJob compression, Consumer<KeplerEvent> listeners) {
         this.node = node;
         this.loop = node.loop();
         this.jobs = jobs;
+        this.compression = compression;
         this.listeners = listeners;
 
         this.latest = new RepairStatus(
@@ -122,7 +127,8 @@ public final class RepairControlServer {
                 node.bandwidth().bytesPerSecond(),
                 space.trashBytes(),
                 space.unreferencedBytes(),
-                loop.jobs().status());
+                loop.jobs().status(),
+                Optional.of(compression.status()));
     }
 
     /**
@@ -185,6 +191,9 @@ public final class RepairControlServer {
     }
 
     private PausableJob jobNamed(String name) {
+        if (name.equals(RepairJob.COMPRESSION.word())) {
+            return compression;
+        }
         return jobs.stream()
                 .filter(job -> job.progress().job().word().equals(name))
                 .findFirst()
@@ -250,6 +259,7 @@ public final class RepairControlServer {
         jobs(measures, now, "kepler_repair_left_bytes", "bytes left in this round", RepairControlServer::left);
         jobs(measures, now, "kepler_repair_bytes_per_second", "measured rate", JobProgress::bytesPerSecond);
         jobs(measures, now, "kepler_repair_found", "differences or damages found in this round", JobProgress::found);
+        now.compression().ifPresent(status -> compression(measures, status));
         List<RecurringJob> recurring = loop.jobs().status();
         for (RecurringJob job : recurring) {
             measures.add(Measure.counter("kepler_job_failures_total", "failed runs", work(job.name()), job.failures()));
@@ -263,6 +273,17 @@ public final class RepairControlServer {
                     seconds));
         }
         return measures;
+    }
+
+    private static void compression(List<Measure> measures, CompressionStatus now) {
+        String name = "kepler_compression_";
+        measures.add(Measure.gauge(name + "saved_bytes", "disk space saved in chunks", "", (double) now.savedBytes()));
+        measures.add(Measure.gauge(
+                name + "original_bytes", "compressed chunks before compression", "", (double) now.originalBytes()));
+        measures.add(Measure.gauge(
+                name + "pending_bytes", "chunks that are not examined yet", "", (double) now.pendingBytes()));
+        measures.add(Measure.gauge(
+                name + "running", "1 during a pass", "", isIn(now.progress(), JobProgress.State.RUNNING)));
     }
 
     /** Prometheus has its own label {@code job}. */

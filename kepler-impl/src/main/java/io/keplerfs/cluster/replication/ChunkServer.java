@@ -29,6 +29,7 @@ import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Answers requests about chunks from this node's store. It answers only after the effect is durable. Thread-safe. */
@@ -37,9 +38,16 @@ public final class ChunkServer {
     private final Rpc rpc;
     private final Store store;
     private final UploadRetention retention;
+    private final Consumer<ChunkId> copied;
 
     /** @param retention tells which references stay here even if other nodes want them released */
     public ChunkServer(Rpc rpc, Store store, UploadRetention retention) {
+        this(rpc, store, retention, chunk -> {});
+    }
+
+    /** @param copied hears of each chunk that repair has stored here, on any thread */
+    public ChunkServer(Rpc rpc, Store store, UploadRetention retention, Consumer<ChunkId> copied) {
+        this.copied = copied;
         this.rpc = rpc;
         this.store = store;
         this.retention = retention;
@@ -127,9 +135,16 @@ public final class ChunkServer {
     private CompletableFuture<Message> put(NodeId from, WireReader head, ByteBuffer body) {
         ChunkId chunk = head.chunk();
         CompletableFuture<Integer> stored =
-                head.bool() ? pinAndWrite(from, chunk, head.pin(), body) : write(chunk, body);
+                head.bool() ? pinAndWrite(from, chunk, head.pin(), body) : writeCopy(chunk, body);
         return stored.exceptionallyCompose(Futures.fallback(DiskFullException.class, ChunkMessages.NO_ROOM))
                 .thenApply(ChunkMessages::code);
+    }
+
+    private CompletableFuture<Integer> writeCopy(ChunkId chunk, ByteBuffer bytes) {
+        return store.writeChunk(chunk, bytes).thenApply(done -> {
+            copied.accept(chunk);
+            return HAVE;
+        });
     }
 
     private CompletableFuture<Integer> write(ChunkId chunk, ByteBuffer bytes) {

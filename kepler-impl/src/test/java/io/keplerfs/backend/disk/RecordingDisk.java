@@ -26,6 +26,7 @@ public final class RecordingDisk implements Disk {
     private final Path root;
     private final Map<Path, Long> syncedBytes = new ConcurrentHashMap<>();
     private volatile Consumer<String> beforeEachStep = event -> {};
+    private volatile Runnable afterEachOpen = () -> {};
     private final List<String> events = new CopyOnWriteArrayList<>();
     private volatile @Nullable String failing;
     private volatile @Nullable SQLException failingCommit;
@@ -55,6 +56,11 @@ public final class RecordingDisk implements Disk {
     /** Runs before each operation, also before those that {@link #events} leaves out. */
     void beforeEachStep(Consumer<String> step) {
         beforeEachStep = step;
+    }
+
+    /** Runs when the file of a chunk is open, before it is read. */
+    void afterEachOpen(Runnable step) {
+        afterEachOpen = step;
     }
 
     /** How much of a segment of the commit log is durable. */
@@ -193,7 +199,9 @@ public final class RecordingDisk implements Disk {
         if (unreadable.test(file)) {
             throw new IOException("Input/output error");
         }
-        return real.open(file);
+        FileChannel channel = real.open(file);
+        afterEachOpen.run();
+        return channel;
     }
 
     @Override

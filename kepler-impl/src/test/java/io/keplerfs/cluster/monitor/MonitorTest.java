@@ -40,8 +40,8 @@ class MonitorTest {
         assertThat(meter.samples(false).get(0).receivedPerSecond()).isEqualTo(199);
         assertThat(meter.samples(false).get(0).slowestMicros()).isBetween(50_000L, 55_000L);
 
-        NodeReport report =
-                new NodeReport("1.2", Instant.ofEpochMilli(3), 9, 8, true, copies(7, 1), meter.samples(true));
+        NodeReport report = new NodeReport(
+                "1.2", Instant.ofEpochMilli(3), 9, 8, true, copies(7, 1), meter.samples(true), Optional.empty());
         assertThat(NodeReport.read(new WireReader(report.toBuffer()))).isEqualTo(report);
     }
 

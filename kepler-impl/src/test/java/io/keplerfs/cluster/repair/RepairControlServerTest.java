@@ -116,7 +116,11 @@ public class RepairControlServerTest {
                     bandwidth,
                     RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1)),
                     UploadsElsewhere::new);
-            server = new RepairControlServer(context, List.of(work), events::add);
+            server = new RepairControlServer(
+                    context,
+                    List.of(work),
+                    new CompressionJob(context.loop(), context.store(), false, () -> true),
+                    events::add);
             repair = new RepairControlClient(context, node -> "n" + node.uuid().getLeastSignificantBits());
             queue.start();
             work.start();

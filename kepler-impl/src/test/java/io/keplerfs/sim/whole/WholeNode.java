@@ -231,7 +231,8 @@ final class WholeNode {
                         0,
                         Duration.ofSeconds(30),
                         true,
-                        ownsData),
+                        ownsData,
+                        false),
                 release);
         NodeAddress address = new NodeAddress("host" + number, 0, 1, 1);
         MemberInfo self =

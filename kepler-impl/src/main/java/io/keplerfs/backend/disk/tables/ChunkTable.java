@@ -70,6 +70,7 @@ public interface ChunkTable extends SqlTable {
 
     /** Counts all live chunks again. Only damaged rows make that necessary. */
     default int recountChunks() {
+        new CompressionTable(sql()).recount();
         return sql().update("UPDATE chunk_totals SET (chunks, bytes) ="
                 + " (SELECT count(*), coalesce(sum(size), 0) FROM chunks WHERE state = 'LIVE')");
     }
@@ -109,9 +110,12 @@ public interface ChunkTable extends SqlTable {
 
     @Override
     default Store.Space space() {
+        CompressionTable compression = new CompressionTable(sql());
         return new Store.Space(
-                sql().number("SELECT sum(size) FROM chunks WHERE state = 'TRASH'"),
-                sql().number("SELECT sum(size) FROM chunks " + BY_INDEX + "state = 'LIVE'"));
+                sql().number("SELECT sum(size) FROM chunks WHERE state = 'TRASH'")
+                        - compression.savedUnreferenced(State.TRASH),
+                sql().number("SELECT sum(size) FROM chunks " + BY_INDEX + "state = 'LIVE'")
+                        - compression.savedUnreferenced(State.LIVE));
     }
 
     /** See {@link Store#reconcile}. */

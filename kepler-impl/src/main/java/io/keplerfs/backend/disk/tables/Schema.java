@@ -14,6 +14,7 @@ import java.util.List;
  * chunks             what is in chunks/, trash/ and quarantine/; crc is drawn at {@link PieceChecksums};
  *                    unreferenced_since = 0 for a chunk with a live reference
  * chunk_totals       one row with number and size of the LIVE chunks, kept by triggers
+ * compression_totals one row with the sums of chunks.saved, see {@link CompressionTable}
  * chunk_refs         which upload needs which chunk, whether its bytes are here or not: a set, never a counter;
  *                    since = when the state was recorded
  * files              the registers; key sorts by its UTF-8 bytes (SQLite compares TEXT with memcmp);
@@ -311,7 +312,8 @@ public final class Schema {
 
     public static boolean isComplete(SqlConnection sql) throws IOException {
         return refuseNewer(sql) == version()
-                && sql.number("SELECT count(*) FROM sqlite_master WHERE name = 'files_hidden'") == 1;
+                && sql.number("SELECT count(*) FROM sqlite_master WHERE name = 'files_hidden'") == 1
+                && new CompressionTable(sql).exists();
     }
 
     /** Runs the missing steps in one transaction. Tests stop early, to get the database of an earlier release. */
@@ -332,6 +334,7 @@ public final class Schema {
         }
         if (wanted == version()) {
             sql.run(HIDDEN_INDEX);
+            new CompressionTable(sql).createIfMissing();
         }
         sql.run("PRAGMA user_version = " + Math.max(version, wanted));
         sql.run("COMMIT");

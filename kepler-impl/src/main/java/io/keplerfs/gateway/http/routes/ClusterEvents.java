@@ -21,7 +21,7 @@ final class ClusterEvents {
 
     /** These fields of a member change all the time, which is no event. */
     private static final List<String> RESTLESS_FIELDS =
-            List.of("chunks", "bytesUsed", "diskBytes", "freeBytes", "contact", "evictedInSeconds");
+            List.of("chunks", "bytesUsed", "diskBytes", "freeBytes", "compression", "contact", "evictedInSeconds");
 
     private final EventLog log;
     private ClusterSnapshot cluster;

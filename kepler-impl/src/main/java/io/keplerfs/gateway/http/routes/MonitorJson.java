@@ -69,6 +69,7 @@ final class MonitorJson {
             json.addProperty("diskBytes", report.diskBytes());
             json.addProperty("freeBytes", report.freeBytes());
         }
+        report.compression().ifPresent(status -> json.add("compression", ClusterJson.COMPRESSION.tree(status)));
     }
 
     static JsonObject repair(RepairSummary repair, long totalBytes) {
